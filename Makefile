@@ -90,9 +90,9 @@ release: $(if $(VERSION),$(if $(shell tools/released/commit '$(VERSION)'),,$(gor
 cli: ## write docs/cli.md from the help of the commands
 	$(GO) test -count=1 -run '^TestCLIPage$$' ./cmd/tenure/internal/command -update
 
-# A feature that is gone has to come back: a line is never dropped.
+# Review the diff: a line that is dropped breaks users, and needs an upgrade step in the changelog.
 .PHONY: api
-api: ## add new names and flags to the lists in test/api
+api: ## update the lists of names and flags in test/api
 	$(GO) test -count=1 ./test/api -update
 	$(GO) test -count=1 -run '^TestOffers' ./cmd/tenure/internal/command -update
 

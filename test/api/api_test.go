@@ -24,7 +24,7 @@ import (
 	"github.com/tenure-go/tenure/internal/testenv"
 )
 
-var updateFlag = flag.Bool("update", false, "add what is new to the files of this folder")
+var updateFlag = flag.Bool("update", false, "rewrite the lists in this directory")
 
 // modules are those that users import, by the file that lists what each exports.
 var modules = map[string]string{
@@ -46,7 +46,7 @@ var modules = map[string]string{
 	"sqlitestore.txt": "store/sqlitestore",
 }
 
-// What is exported never goes, and never changes its type, or its value.
+// No export disappears, or changes its type or value, by accident.
 func TestExportedFeaturesStay(t *testing.T) {
 	t.Parallel()
 	for file, module := range modules {

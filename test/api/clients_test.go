@@ -10,7 +10,7 @@ import (
 	"github.com/tenure-go/tenure/internal/testenv"
 )
 
-// The calls of the Python client never go, and never change their parameters.
+// No call of the Python client disappears, or changes its parameters, by accident.
 func TestPythonFeaturesStay(t *testing.T) {
 	t.Parallel()
 	python := testenv.Program(t, "python3", "python3")
@@ -32,7 +32,7 @@ var (
 	orUndefined = regexp.MustCompile(`^(\w+\?: )(?:\((.*)\)|(.*)) \| undefined$`)
 )
 
-// The declarations of the Node client never go. Its script "check" compares them with the code.
+// No declaration of the Node client disappears by accident. The client's script "check" compares the declarations with the code.
 func TestNodeFeaturesStay(t *testing.T) {
 	t.Parallel()
 	text, err := os.ReadFile("../../clients/node/lib/api.d.ts")

@@ -1,12 +1,11 @@
 // Package ledger guards against accidental breaking changes. The files in test/api list the features that users may rely on, one per line.
-// A test fails if a listed feature disappears or a new one is not listed. "make api" adds new features, but never removes any.
+// A test fails if a listed feature disappears or a new one is not listed. "make api" rewrites the files, so every removal is
+// deliberate and shows in the diff.
 //
 // Only tests import this package, and it does not import package testing.
 package ledger
 
 import (
-	"errors"
-	"io/fs"
 	"os"
 	"path/filepath"
 	"regexp"
@@ -20,35 +19,31 @@ type TB interface {
 	Errorf(format string, args ...any)
 }
 
-// Check compares the features listed in file with now, the program's current features. If update is true, it adds new features to the file
-// instead of failing, provided that no listed feature is missing.
+// Check compares the features listed in file with now, the program's current features. If update is true, it rewrites the file instead.
 func Check(tb TB, file string, now []string, update bool) {
 	tb.Helper()
+	now = slices.Compact(slices.Sorted(slices.Values(now)))
+	if update {
+		if err := os.WriteFile(file, []byte(strings.Join(now, "\n")+"\n"), 0o644); err != nil {
+			tb.Errorf("%v", err)
+		}
+		return
+	}
 	text, err := os.ReadFile(file)
-	if err != nil && (!update || !errors.Is(err, fs.ErrNotExist)) {
+	if err != nil {
 		tb.Errorf("%v; \"make api\" writes it", err)
 		return
 	}
-	now = slices.Compact(slices.Sorted(slices.Values(now)))
 	listed := strings.FieldsFunc(string(text), func(r rune) bool { return r == '\n' })
 	added := without(now, listed)
 	if gone := without(listed, now); len(gone) > 0 {
 		for _, line := range gone {
 			tb.Errorf("%s:%d: %s\n%s", name(file), slices.Index(listed, line)+1, line, became(line, added))
 		}
-		tb.Errorf("%s lists what programs and scripts of users rely on. Bring back each feature above as it was, and deprecate it "+
-			"if another takes its place. \"make api\" drops no line; test/api/README.md says more", name(file))
-		return
-	}
-	switch {
-	case len(added) == 0:
-	case !update:
+		tb.Errorf("%s lists what users' programs and scripts rely on. Bring back each feature above. If the break is deliberate, add an "+
+			"upgrade step to CHANGELOG.md and run \"make api\"; see test/api/README.md", name(file))
+	} else if len(added) > 0 {
 		tb.Errorf("%s does not list these new features; add them with \"make api\":\n\t%s", name(file), strings.Join(added, "\n\t"))
-	default:
-		all := slices.Sorted(slices.Values(append(listed, added...)))
-		if err := os.WriteFile(file, []byte(strings.Join(all, "\n")+"\n"), 0o644); err != nil {
-			tb.Errorf("%v", err)
-		}
 	}
 }
 

@@ -44,15 +44,14 @@ func TestCheck(t *testing.T) {
 			says: []string{
 				"api.txt:2: p, func B()\n\tis gone",
 				"api.txt:3: p, type T interface { X }\n\tis now: p, type T interface { X, Y }",
-				"deprecate it",
+				"upgrade step",
 			},
 			leaves: listed,
 		},
-		"an update drops nothing": {
+		"an update drops what is gone": {
 			now:    []string{"p, func A(int)", "p, func B()", "p, func C()"},
 			update: true,
-			says:   []string{"api.txt:3: p, type T interface { X }\n\tis gone", "drops no line"},
-			leaves: listed,
+			leaves: "p, func A(int)\np, func B()\np, func C()\n",
 		},
 	} {
 		t.Run(what, func(t *testing.T) {
