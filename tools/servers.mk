@@ -1,4 +1,4 @@
-# The servers and earlier releases that tests run against.
+# The servers and the last release, which tests run against.
 
 # "go install" builds these. The tests read the versions from these lines.
 nats        := bin/nats-server-v2.15.2/nats-server
@@ -34,10 +34,8 @@ NEW_PYTHON_PACKAGE := python=3.15.1
 
 consul := bin/consul-$(call pinned,consul,github.com/hashicorp/consul)/consul
 
-# The commands of releases, which work beside that of today. "make test-all" needs only the last one.
-commands  = $(patsubst %,bin/tenure-%/tenure,$(1))
-releases := $(shell cat tools/released/commits)
-released := $(call commands,$(lastword $(releases)))
+# The command of the last release, which must work side by side with the current one.
+released := bin/tenure-$(shell tail -n 1 tools/released/commits)/tenure
 
 .PHONY: servers
 servers: etcd nats consul kube versitygw postgres-new released ## build the servers and the last release for tests, into ./bin
@@ -150,11 +148,8 @@ bin/runsc-trixie/runsc:
 .PHONY: released
 released: $(released) #: build the command of the last release from git's history into ./bin, for tests of upgrades
 
-.PHONY: released-all
-released-all: $(call commands,$(releases)) #: the same for every release; tests need them with TENURE_BREADTH=full
-
-bin/tenure-%/tenure:
-	tools/released/build $* $@
+$(released):
+	tools/released/build $(patsubst bin/tenure-%,%,$(@D)) $@
 
 $(etcd)-faulty: tools/etcd/faulty tools/etcd/testdata/skew.go tools/etcd/testdata/stall.go
 	tools/etcd/faulty $@

@@ -39,7 +39,7 @@ jobs:
     steps:
       - uses: actions/checkout@v4
         with:
-          fetch-depth: 0 # pins and earlier releases are commits
+          fetch-depth: 0 # pins and the last release are commits
       - uses: actions/cache@v4
         with:
           path: |

@@ -34,7 +34,7 @@ jobs:
     steps:
       - uses: actions/checkout@v4
         with:
-          fetch-depth: 0 # earlier releases are commits
+          fetch-depth: 0 # the last release is a commit
       - uses: actions/setup-node@v4 # Debian's Node is too old for clients/node
         with:
           node-version: 26

@@ -15,7 +15,7 @@ import (
 )
 
 var (
-	releasedClients = flag.String("released-clients", "", "absolute path of the folder clients of a release")
+	releasedClients = flag.String("released-clients", "", "absolute path of the directory clients of the last release")
 	releasedTenure  = flag.String("released-tenure", "", "absolute path of the command of that release")
 )
 
@@ -40,21 +40,6 @@ func bothWays(t *testing.T, test func(t *testing.T, clients, command string)) {
 	}
 }
 
-// inRelease returns those of a client's test files that the release has. Today's versions of them must
-// pass with the agent of the release, so a test that needs a newer agent belongs in a new file.
-func inRelease(t *testing.T, language string, files ...string) (found []string) {
-	t.Helper()
-	for _, file := range files {
-		if _, err := os.Stat(filepath.Join(*releasedClients, language, file)); err == nil {
-			found = append(found, file)
-		}
-	}
-	if len(found) == 0 {
-		t.Fatalf("the release has none of %q", files)
-	}
-	return found
-}
-
 // unittestMain is "python -m unittest" without the tests of 0.11.0 that expect an agent to run without a store, or to repeat every lost run.
 const unittestMain = `import unittest
 outdated = "test_a_missing_store_and_hasty_work_are_logged", "test_an_interrupted_run_is_lost_and_runs_again"
@@ -64,7 +49,8 @@ class Loader(unittest.TestLoader):
 unittest.main(None, testLoader=Loader())`
 
 // TestReleasesPassTheTestsOfTheClients runs the tests in which a client starts its own agent: terms,
-// shards, errors, and an agent that dies; also tries, jobs, peers and the shared agent, if the release has them.
+// shards, errors, tries, jobs, peers, the shared agent, and an agent that dies. The current versions of these files must pass with the
+// last release's agent, so a test that needs a newer agent belongs in another file.
 func TestReleasesPassTheTestsOfTheClients(t *testing.T) {
 	python, node := []string{"tests/test_agent.py", "tests/test_calls.py"}, []string{"test/start.test.js", "test/shared.test.js"}
 	if testenv.FullBreadth() {
@@ -73,10 +59,8 @@ func TestReleasesPassTheTestsOfTheClients(t *testing.T) {
 	bothWays(t, func(t *testing.T, clients, command string) {
 		probes := clientProbes(t, clients)
 		for language, line := range map[string][]string{
-			"python": append([]string{probes["python"][0], "-S", "-c", unittestMain},
-				inRelease(t, "python", python...)...),
-			"node": append([]string{probes["node"][0], "--test", "--test-timeout=180000"},
-				inRelease(t, "node", node...)...),
+			"python": append([]string{probes["python"][0], "-S", "-c", unittestMain}, python...),
+			"node":   append([]string{probes["node"][0], "--test", "--test-timeout=180000"}, node...),
 		} {
 			t.Run(language, func(t *testing.T) {
 				t.Parallel()
@@ -117,7 +101,7 @@ func TestReleasesHandOverThroughSockets(t *testing.T) {
 	})
 }
 
-// releasedEnds have one end for each word that the protocol got together with patient calls.
+// releasedEnds holds one way for a job to end for each word of the protocol that affects the outcome.
 var releasedEnds = map[string]end{
 	"give_up":  {kind: "job", function: "gives up", want: "try 1"},
 	"patient":  {kind: "job", function: "blocks", event: "silence", want: "done"},
@@ -127,8 +111,7 @@ var releasedEnds = map[string]end{
 	"stop":     {kind: "job", function: "returns", program: "cancels", event: "TERM", want: "done"},
 }
 
-// TestReleasesAgreeOnHowAJobEnds plays those ends. It needs a release with patient calls. Releases up to 0.11.0 have another default
-// for retries, so the calls choose a policy.
+// TestReleasesAgreeOnHowAJobEnds plays those ends. 0.11.0 has another default for retries, so the calls choose a policy.
 func TestReleasesAgreeOnHowAJobEnds(t *testing.T) {
 	bothWays(t, func(t *testing.T, clients, command string) {
 		probes := clientProbes(t, clients)

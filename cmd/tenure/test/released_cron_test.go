@@ -34,12 +34,11 @@ func TestARollingUpgradeOfCron(t *testing.T) {
 	round.Also(t, "stores/breadth")
 	t.Parallel()
 	testenv.Slow(t)
-	all := releases(t)
 	for _, kind := range []storeenv.Kind{storeenv.Postgres, storeenv.MySQL} { // a full store and a small one
 		t.Run(string(kind), func(t *testing.T) {
 			testenv.Representative(t, false)
 			t.Parallel()
-			before := releasedCommand(t, all[len(all)-1].commit)
+			before := releasedCommand(t, lastRelease(t))
 			testenv.Check(t, testenv.Retry(t, func(scale testenv.Scale) error {
 				u := newUpgrade(newWorldOver(t, t.TempDir(), storeenv.Shared(t, kind).URL), before)
 				period := scale.Of(5 * time.Second)

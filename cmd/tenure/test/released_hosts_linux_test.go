@@ -4,8 +4,6 @@ import (
 	"slices"
 	"testing"
 
-	"github.com/tenure-go/tenure/internal/testenv"
-	"github.com/tenure-go/tenure/internal/testenv/round"
 	"github.com/tenure-go/tenure/internal/testenv/storeenv"
 )
 
@@ -21,12 +19,10 @@ func (w *world) fillWithHosts() {
 
 // A new member needs the name of the host. TestDataOfEveryReleaseOpens has the parts that need no root.
 func TestTheDrainOfAHostOutlastsAnUpgrade(t *testing.T) {
-	round.Also(t, "stores/breadth")
 	t.Parallel()
 	requireNamespaces(t)
-	for _, r := range slices.DeleteFunc(releases(t), func(r release) bool { return !r.has(pastAndHosts) }) {
+	for _, r := range slices.DeleteFunc(releases(t), func(r release) bool { return r.commit != pastAndHosts && !r.last }) {
 		t.Run(r.commit, func(t *testing.T) {
-			testenv.Representative(t, !r.isCovered())
 			t.Parallel()
 			w := r.load(t, storeenv.SQLite)
 			p := w.runOn(dataHost, "waits to lead", "n", "--id", "upgraded")

@@ -14,13 +14,12 @@ import (
 )
 
 // TestASmallStoreOfAReleaseMovesToRedis takes the steps of docs/guide/move.md, while members of two
-// releases share an election. The old form of Redis moves within its server, and keeps its name.
+// releases share an election. Redis's small store moves within its server, and keeps its name.
 func TestASmallStoreOfAReleaseMovesToRedis(t *testing.T) {
 	round.Also(t, "stores/breadth")
 	t.Parallel()
 	testenv.Slow(t)
-	commit := orLast(t, jobsAndMoves)
-	binary := releasedCommand(t, commit)
+	binary := releasedCommand(t, lastRelease(t))
 	kinds := []storeenv.Kind{storeenv.Redis}
 	if testenv.FullBreadth() {
 		kinds = append(kinds, storeenv.NATS, storeenv.Consul, storeenv.Kube)
@@ -34,9 +33,6 @@ func TestASmallStoreOfAReleaseMovesToRedis(t *testing.T) {
 				to = storeenv.Shared(t, storeenv.RedisFull).URL
 			}
 			u := newUpgrade(newWorldOver(t, t.TempDir(), from), binary)
-			if commit == jobsAndMoves { // it lacks the full Redis store, and must not take the new URL for the old form
-				u.as("old").do("leader", "n", "--store", to).expect(1).expectSays("unexpected option: name")
-			}
 			u.movesTo(newWorldOver(t, t.TempDir(), to))
 		})
 	}

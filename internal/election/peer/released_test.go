@@ -14,8 +14,8 @@ import (
 	"github.com/tenure-go/tenure/store"
 )
 
-// The release 27be66d has made this record and these packets, from "a" to "b". Never change them:
-// members of that release send and expect these bytes.
+// Members of the last release send and expect this record and these packets, here from "a" to "b". Changing them would break a rolling
+// upgrade.
 const releasedRecord = `{"v":1,"member":"a","address":"127.0.0.1:7000","host":"host","key":"BJovn3mXp/qyRTwAK4vcCP5Mi2IhzmifdxwO6QZ+DgOTJvWqGL4+c2W41cwAMUxo2JiS6l7KgeVv7+DFmqLxMm4="}`
 
 // Each packet has three lines: the header, the message and the HMAC.
