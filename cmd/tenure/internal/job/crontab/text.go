@@ -3,6 +3,7 @@ package crontab
 import (
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 
 	"golang.org/x/text/encoding/unicode"
@@ -19,7 +20,8 @@ func lines(data []byte) ([]string, error) {
 		return nil, fmt.Errorf("cannot decode the file: %w; save it as UTF-8 text", err)
 	}
 	text := string(decoded)
-	if strings.Contains(text, "\x00") {
+	// UTF-16 with an odd length was cut off, or had bytes appended. Decoding it would change a command or swallow a line.
+	if strings.Contains(text, "\x00") || len(data)%2 != 0 && slices.Contains(data, 0) {
 		return nil, errors.New("the file has NUL bytes; save it as UTF-8 text")
 	}
 	all := strings.Split(strings.NewReplacer("\r\r\n", "\n", "\r\n", "\n", "\r", "\n").Replace(text), "\n")
