@@ -8,7 +8,7 @@
 --   NODE     its ID in a Redis Cluster, or '-'
 --   ID       its replication ID, which changes with a promotion, with a restart, and with BACKLOG
 --
--- Release 0.11.0 writes neither DISK nor NODE, and earlier ones write only ID.
+-- Release 0.11.0 writes neither DISK nor NODE, and a stored record may have only ID.
 
 local function info(section)
   local text = redis.pcall('INFO', section)
