@@ -83,7 +83,7 @@ func TestSlotsThatAreStoredAsACountConvert(t *testing.T) {
 
 		c.add("a")
 		c.pass(5 * time.Second)
-		c.counts(1)
+		c.counts(0, 1)
 		if s := c.status(); !s.Slots || s.Spec.Count != 0 || s.Spec.Len() != 2 {
 			c.Fatalf("%+v", s)
 		}

@@ -89,7 +89,7 @@ func TestTheAddressOfABucketGetsAHint(t *testing.T) {
 
 func FuzzURL(f *testing.F) {
 	for _, url := range []string{
-		"etcd://a,b:2379/billing", "etcds://app@etcd-1,etcd-2/p%20q?cacert=ca.pem&cert=c.pem&key=/k.pem", "etcds://h?key=a&key=b", "etcd:",
+		"etcd://a,b:2379/billing", "etcds://app@etcd-1,etcd-2/p%20q?cacert=ca.pem&cert=c.pem&certkey=/k.pem", "etcds://h?certkey=a&certkey=b", "etcd:",
 		"etcd://h?x=1", "etcd://%zz@h/%", "etcd://@/", "etcds://h/?cacert=a;b", "etcd://u@h@i,[::1]:1/", "https://a,https://b//p",
 	} {
 		f.Add(url)

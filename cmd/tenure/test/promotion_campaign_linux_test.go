@@ -43,8 +43,7 @@ const (
 func TestPromotions(t *testing.T) {
 	round.Only(t, "failovers")
 	t.Parallel()
-	all := releases(t)
-	mixed := []string{"", releasedCommand(t, all[len(all)-1].commit)} // today's command and the last release
+	mixed := []string{"", releasedCommand(t, lastRelease(t))} // today's command and the last release
 	var mu sync.Mutex
 	counts := map[string]map[string]int{}
 	t.Cleanup(func() { reportPromotions(t, counts) })

@@ -129,7 +129,7 @@ func TestAMemberConnectsWithARenewedCertificate(t *testing.T) {
 		t.Fatal(err)
 	}
 	g := newGate(t, host, certs)
-	w := newWorldOver(t, dir, "etcds://"+g.Addr().String()+"/?cacert=ca.pem&cert=client.pem&key=client-key.pem")
+	w := newWorldOver(t, dir, "etcds://"+g.Addr().String()+"/?cacert=ca.pem&cert=client.pem&certkey=client-key.pem")
 	w.lead("a", append([]string{"n", "--ttl", "5s"}, forever...)...)
 	first, renewed := serialOf(t, certs.Client, certs.ClientKey), serialOf(t, certs.Server, certs.ServerKey)
 	if !g.wasShown(first) || g.wasShown(renewed) {

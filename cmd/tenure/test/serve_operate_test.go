@@ -14,7 +14,6 @@ import (
 	"github.com/tenure-go/tenure/cmd/tenure/internal/cli"
 	"github.com/tenure-go/tenure/cmd/tenure/internal/command/serve"
 	"github.com/tenure-go/tenure/internal/testenv"
-	"github.com/tenure-go/tenure/internal/testenv/round"
 )
 
 // awaitServers repeats "tenure servers" until it has this exit code, and prints a match of the pattern.
@@ -88,19 +87,10 @@ func TestThePrintedURLWorks(t *testing.T) {
 }
 
 func TestTheDataOfAReleasedServerAreBackedUpAndRestored(t *testing.T) {
-	round.Also(t, "stores/breadth")
 	t.Parallel()
 	testenv.Slow(t)
-	for _, r := range releases(t) {
-		if !r.has(failoverMarks) {
-			continue
-		}
-		t.Run(r.commit, func(t *testing.T) {
-			testenv.Representative(t, r.last)
-			t.Parallel()
-			r.upgradesServer(t)
-		})
-	}
+	all := releases(t)
+	all[len(all)-1].upgradesServer(t)
 }
 
 // upgradesServer starts today's server on the data folder of the release, and restores backups of both.

@@ -96,12 +96,12 @@ func TestEtcdWithCertificatesAndPassword(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	w := newWorldOver(t, dir, "etcds://root@"+hosts+"/p?cacert=ca.pem&cert=cert.pem&key=key.pem")
+	w := newWorldOver(t, dir, "etcds://root@"+hosts+"/p?cacert=ca.pem&cert=cert.pem&certkey=key.pem")
 	w.env = append(w.env, stores.PasswordEnv+"="+etcdPassword)
 	watch := w.start("watch", "n")
 	watch.stdout.await(watch, "vacant\n")
 	run := w.do("run", "n", "--id", "a", "--", "sh", "-c", `cd / && "$TENURE" leader n && echo "$TENURE_STORE"`)
-	run.expect(0).says(fmt.Sprintf("a\netcds://root@%s/p?cacert=%s&cert=%s&key=%s\n", hosts,
+	run.expect(0).says(fmt.Sprintf("a\netcds://root@%s/p?cacert=%s&cert=%s&certkey=%s\n", hosts,
 		escaped(dir, "ca.pem"), escaped(dir, "cert.pem"), escaped(dir, "key.pem")))
 	w.do("status").expect(0)
 	watch.stdout.awaitTimes(watch, "vacant\n", 2)
@@ -122,7 +122,7 @@ func TestEtcdWithCertificatesAndPassword(t *testing.T) {
 	w.command("status").setenv(stores.PasswordEnv + "=" + wrong).begin().expect(cli.ExitFailed)
 	w.command("status").setenv(stores.PasswordEnv + "=").begin().expect(cli.ExitFailed)
 	w.do("status", "--store", "etcds://root:"+wrong+"@"+hosts).expect(cli.ExitFailed)
-	w.do("status", "--store", "etcds://nobody@"+hosts+"/p?cacert=ca.pem&cert=cert.pem&key=key.pem").expect(cli.ExitFailed)
+	w.do("status", "--store", "etcds://nobody@"+hosts+"/p?cacert=ca.pem&cert=cert.pem&certkey=key.pem").expect(cli.ExitFailed)
 	for i, says := range []string{": denied: ", stores.PasswordEnv, stores.PasswordEnv, ": denied: "} {
 		p := w.procs[len(w.procs)-4+i]
 		expectOneError(t, p, says)
@@ -162,7 +162,7 @@ func TestBadEtcdStores(t *testing.T) {
 		{"no such file", "etcds://localhost/?cacert=none.pem", []string{"cacert: open ", "none.pem: no such file"}},
 		{"no certificate", "etcds://localhost/?cacert=/dev/null", []string{"cacert: /dev/null is empty"}},
 		{"a certificate without a key", "etcds://localhost/?cert=cert.pem", []string{"only one of cert and certkey", "cert.pem"}},
-		{"no such key", "etcds://localhost/?cert=none.pem&key=/dev/null", []string{"cert and certkey: open ", "none.pem: no such file"}},
+		{"no such key", "etcds://localhost/?cert=none.pem&certkey=/dev/null", []string{"cert and certkey: open ", "none.pem: no such file"}},
 		{"a bad prefix", "etcd://localhost/a%00b", []string{"has a NUL byte"}},
 	} {
 		t.Run(c.name, func(t *testing.T) {

@@ -40,7 +40,7 @@ const (
 // elections in one value.
 const RedisFull Kind = "redis-full"
 
-// Kinds lists every Kind except RedisFull, MySQL and S3. Compatibility tests use it for releases that predate those three.
+// Kinds lists every Kind except RedisFull, MySQL and S3.
 var Kinds = []Kind{SQLite, Etcd, Postgres, Redis, NATS, Consul, Kube}
 
 // Server is a store's server, which a test can kill or wipe. Its concrete type depends on the Kind, for example *pgtest.Server or

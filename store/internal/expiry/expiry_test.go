@@ -209,7 +209,9 @@ func TestAHandleWithoutALeaseObservesOnlyWhileItIsUsed(t *testing.T) {
 			t.Errorf("under a watch the lease has outlived its last renewal by %.2f TTLs", ttls)
 		}
 		done()
-		list(o, w.start(kind{ttl: ttl}))
+		other := w.start(kind{ttl: ttl})
+		other.Close() // it goes on renewing, but its own reads must not count
+		list(o, other)
 		time.Sleep(3 * ttl) // virtual
 		if rows, _ := w.count(time.Hour); rows > 0 {
 			t.Errorf("an unused handle has read %d rows", rows)

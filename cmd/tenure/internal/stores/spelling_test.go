@@ -26,7 +26,7 @@ var spellings = []struct{ text, url, before string }{
 	{text: "etcd://a/%2Fp", url: "etcd://a/%2Fp"},
 	{text: "etcd://a:/p", url: "etcd://a:/p"},
 	{text: "etcd://[::1]:2379,[fe80::1]/p", url: "etcd://[::1]:2379,[fe80::1]/p"},
-	{text: "etcds://app@a,b/p?cacert=ca.pem&cert=c.pem&key=/k.pem", url: "etcds://app@a,b/p?cacert=FOLDERca.pem&cert=FOLDERc.pem&key=%2Fk.pem"},
+	{text: "etcds://app@a,b/p?cacert=ca.pem&cert=c.pem&certkey=/k.pem", url: "etcds://app@a,b/p?cacert=FOLDERca.pem&cert=FOLDERc.pem&certkey=%2Fk.pem"},
 	{text: "etcd://my%2Fname@a/p", url: "etcd://my%2Fname@a/p"},
 
 	// Characters that files, shells and copying leave around a URL.
