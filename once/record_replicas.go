@@ -41,7 +41,7 @@ type peer struct {
 	Vouched time.Time `json:"vouched,omitzero"`
 
 	digests, schedules map[jobHash]digestHash // indexes of Jobs and Schedules
-	created, modified  store.Revision         // the entry's revisions; set only by peersUnder
+	created            store.Revision         // the revision that created the entry; set only by peersUnder
 }
 
 type (
@@ -103,7 +103,7 @@ func peersUnder(l *store.Listing, prefix string) map[string]peer {
 			continue
 		}
 		if p, ok := decodePeer(e.Value); ok {
-			p.created, p.modified = e.Created, e.Modified
+			p.created = e.Created
 			peers[p.Member] = p
 		}
 	}
