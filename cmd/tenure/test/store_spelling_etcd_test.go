@@ -48,15 +48,15 @@ func TestAURLIsRefusedIfItsFormerStoreIsInUse(t *testing.T) {
 	expectOneError(t, w.do("run", "n", "--", "echo", "leads").expect(cli.ExitRunFailed).says(""), former.store, "name that store")
 }
 
-func TestFilesStayWhereEarlierReleasesPutThem(t *testing.T) {
+func TestAFileIsRefusedIfItsFormerNameExists(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
 	w.do("pause", "n", "--yes").expect(0)
 	if err := os.Rename(w.path("tenure.db"), w.path("tenure.db ")); err != nil {
 		t.Fatal(err)
 	}
-	url := w.store + " "
-	expectOneError(t, w.do("--store", url, "unpause", "n").expect(0), "using store", `tenure.db "`)
-	w.do("pause", "n", "--yes").expect(0)
-	expectOneError(t, w.do("--store", url, "status").expect(cli.ExitFailed), "both hold elections")
+	expectOneError(t, w.do("--store", w.store+" ", "unpause", "n").expect(cli.ExitFailed), `tenure.db "`, "rename it")
+	if _, err := os.Stat(w.path("tenure.db")); err == nil {
+		t.Error("the refused command has created a second store")
+	}
 }
