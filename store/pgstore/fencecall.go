@@ -48,14 +48,14 @@ func (s *Store) callFence(guard store.Cond, until time.Time, exec func(call stri
 	case strings.Contains(err.Error(), fenceRefusal):
 		return errOver
 	case strings.Contains(err.Error(), fenceFunction):
-		s.tables.noFenceFunction.Store(true)
+		s.tables.fenceFunction.Store(false)
 		return errNoFenceFunction
 	}
 	return err
 }
 
 // callsFence reports whether transactions should try the SQL function fence_1.
-func (s *Store) callsFence() bool { return !s.ungated && !s.tables.noFenceFunction.Load() }
+func (s *Store) callsFence() bool { return !s.ungated && s.tables.fenceFunction.Load() }
 
 // beginWithFence sends BEGIN and the call of fence_1 in one message. conn must belong to a pool, because older versions of pgx close the
 // connection if BEGIN fails.
