@@ -78,7 +78,11 @@ func (k memberKind) start(w *world, id string) memberProc {
 		return memberProc{c.agent, func() { _ = c.to.Close() }}
 	}
 	w.crontab("# tenure: n", "@every 1s "+stubbornWork)
-	return memberProc{w.start(slices.Concat(k.args[:2], []string{"--id", id, "--ttl", keptTTL}, k.args[2:])...), w.letGo}
+	flag := "--id"
+	if k.name == "once" || k.name == "cron" {
+		flag = "--host"
+	}
+	return memberProc{w.start(slices.Concat(k.args[:2], []string{flag, id, "--ttl", keptTTL}, k.args[2:])...), w.letGo}
 }
 
 // working starts a member, and waits until it does the leader's work.

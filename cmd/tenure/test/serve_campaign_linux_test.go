@@ -116,7 +116,7 @@ func newStruckServers(t *testing.T) *struckServers {
 	c.w.crontab("# tenure: tick", `@every 1s echo "$TENURE_SCHEDULED" >>times`, "")
 	testenv.Check(t, os.WriteFile(c.w.path("times"), nil, 0o600))
 	for _, id := range []string{"m1", "m2"} {
-		c.members = append(c.members, c.w.cron("--id", "cron-"+id, "--ttl", "3s"),
+		c.members = append(c.members, c.w.cron("--host", "cron-"+id, "--ttl", "3s"),
 			c.w.start("run", "web", "--id", id, "--ttl", "3s", "--max-hold", "2s", "--restart", "always", "--", workerPath, "pace", c.journal.path, "1h"))
 	}
 	c.expectWork()

@@ -155,7 +155,7 @@ func TestBadEtcdStores(t *testing.T) {
 		{"a simple password", "etcds://root:s3cr@localhost", []string{`"etcds://root:xxxxx@localhost"`, "has a password", "TENURE_ETCD_PASSWORD"}},
 		{"a password for another store", "zk://root:" + secret + "@localhost", []string{`"zk://root:xxxxx@localhost"`, "unknown scheme"}},
 		{"a user without a password", "etcd://root@localhost", []string{`no password for user "root": set TENURE_ETCD_PASSWORD`}},
-		{"an unknown parameter", "etcds://localhost/?insecure=1", []string{`unknown parameter "insecure"; want cacert, cert, certkey, key, proxy`}},
+		{"an unknown parameter", "etcds://localhost/?insecure=1", []string{`unknown parameter "insecure"; want cacert, cert, certkey, proxy`}},
 		{"an empty parameter", "etcds://localhost/?cacert=", []string{`parameter "cacert" wants one value`}},
 		{"bad parameters", "etcds://localhost/?cacert=%zz", []string{"the parameters", "%zz"}},
 		{"certificates without TLS", "etcd://localhost/?cacert=ca.pem", []string{"certificates need TLS: want etcds://"}},
