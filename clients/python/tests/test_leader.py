@@ -39,7 +39,7 @@ class LeaderTest(Case):
         self.assertEqual(output, "a\n{'a'}\n")
 
     def test_an_old_agent_and_a_bad_name_are_errors(self) -> None:
-        old = self.script("old", """echo '{"ev":"hello","v":1,"agent":"v0.6.0"}'; cat >/dev/null""")
+        old = self.script("old", """echo '{"ev":"hello","v":1,"agent":"v0.6.0"}'; read -r line""")
         output = self.python(f"""
             for name, program in ("job", {old!r}), ("", None):
                 try:
