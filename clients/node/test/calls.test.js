@@ -72,7 +72,7 @@ for (const [kind, fail] of Object.entries({ throws: assert.ifError, rejects: asy
     const agent = await accept();
     agent.send({ ev: "trouble", code: "warning", message: `any text, ${kind}`, ineffective: true });
     await agent.elect(7);
-    assert.equal(await agent.next(), "closed");
+    assert.deepEqual([await agent.next(), await agent.next()], [{ op: "bye" }, "closed"]);
     agent.conn.end();
     assert.equal(await led, "ran");
     assert.deepEqual(codes, ["option", "option", "option", "warning"]);
@@ -120,12 +120,12 @@ test("once sends its options, logs a run that is repeated, and rejects with the 
   const { call, agent, started, log } = await calling(t, (work, options) => once("report", "*/5 * * * * *", work, { ...options, ...more }));
   assert.deepEqual(agent.request, {
     ...{ op: "once", v: 1, job: "report", schedule: "*/5 * * * * *", time_zone: "UTC", host: "h", retry: "failed", retries: 1 },
-    ...{ retry_delay_ms: 2, max_runtime_ms: 3, wait_timeout_ms: 4, ttl_ms: 5 },
+    ...{ retry_delay_ms: 2, max_runtime_ms: 3, wait_timeout_ms: 4, ttl_ms: 5, patient: true },
   });
   for (const token of [7, 8]) {
     await agent.elect(token);
     (await started()).reject(new Error(`run ${token}`));
-    assert.deepEqual(await agent.next(), { op: "done", token, error: `Error: run ${token}` });
+    assert.deepEqual(await agent.next(), { op: "done", token, error: `Error: run ${token}`, complete: true });
   }
   agent.send({ ev: "finished", state: "failed", here: true });
   await assert.rejects(call, /run 8/);
@@ -136,19 +136,20 @@ test("the record of a failure names the errors in an AggregateError", async (t) 
   const { call, agent, started } = await calling(t, (work, options) => once("report", HOUR, work, options));
   await agent.elect(7);
   (await started()).reject(new AggregateError([new Error("full"), new Error("full"), { authorization: "Bearer secret" }], "steps"));
-  assert.deepEqual(await agent.next(), { op: "done", token: 7, error: "AggregateError: steps; Error: full" });
+  assert.deepEqual(await agent.next(), { op: "done", token: 7, error: "AggregateError: steps; Error: full", complete: true });
   agent.send({ ev: "finished", state: "failed", here: true });
   await assert.rejects(call, AggregateError);
 });
 
-test("a job that the caller cancels is lost, even if its work returns", async (t) => {
+test("a job that the caller cancels is lost if its work returns after it has seen the signal", async (t) => {
   const stop = new AbortController();
   const { call, agent, started } = await calling(t, (work, options) => once("report", HOUR, work, { ...options, signal: stop.signal }));
   await agent.elect(7);
-  const { resolve } = await started();
+  const { term, resolve } = await started();
   stop.abort();
+  assert.equal(term.signal.aborted, true);
   resolve();
-  assert.deepEqual(await agent.next(), { op: "done", token: 7, lost: true });
+  assert.deepEqual([await agent.next(), await agent.next()], [{ op: "bye" }, { op: "done", token: 7, lost: true }]);
   await assert.rejects(call, { name: "AbortError" });
 });
 

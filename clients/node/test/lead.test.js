@@ -27,11 +27,11 @@ async function assertOpen(agent) {
 test("lead sends its options, resolves with the result, and leaves nothing behind", async (t) => {
   const { signal } = new AbortController();
   const { call, agent, first } = await leading(t, { signal, id: "a", endpoint: "e", priority: 2, ttlMs: 5000 });
-  assert.deepEqual(agent.request, { op: "lead", v: 1, election: "nightly", id: "a", endpoint: "e", priority: 2, ttl_ms: 5000 });
+  assert.deepEqual(agent.request, { op: "lead", v: 1, election: "nightly", id: "a", endpoint: "e", priority: 2, ttl_ms: 5000, bye: true });
   assert.deepEqual([first.term.token, first.term.held(), first.term.cause], [7, true, undefined]);
   first.resolve(42);
   assert.equal(await call, 42);
-  assert.equal(await agent.next(), "closed");
+  assert.deepEqual([await agent.next(), await agent.next()], [{ op: "bye" }, "closed"]);
   assert.deepEqual([first.term.held(), first.term.signal.aborted, first.term.cause], [false, true, "resigned"]);
   assert.deepEqual(getEventListeners(signal, "abort"), []);
 });
@@ -39,7 +39,7 @@ test("lead sends its options, resolves with the result, and leaves nothing behin
 test("lead sends the options of peers", async (t) => {
   const { call, agent, first } = await leading(t, { peerListen: "127.0.0.1", peerAdvertise: "127.0.0.1:7", peerTimeoutMs: 500 });
   const peers = { peer_listen: "127.0.0.1", peer_advertise: "127.0.0.1:7", peer_timeout_ms: 500 };
-  assert.deepEqual(agent.request, { op: "lead", v: 1, election: "nightly", ...peers });
+  assert.deepEqual(agent.request, { op: "lead", v: 1, election: "nightly", ...peers, bye: true });
   first.resolve();
   await call;
 });
@@ -139,7 +139,7 @@ test("an error in one shard stops the others, and shards waits for them", async 
   const { work, started } = manual();
   const rejected = assert.rejects(shards("orders", 2, work, { socket, max: 2, weight: 3 }), /boom/);
   const agent = await accept();
-  assert.deepEqual(agent.request, { op: "lead", v: 1, election: "orders", shards: 2, max: 2, weight: 3 });
+  assert.deepEqual(agent.request, { op: "lead", v: 1, election: "orders", shards: 2, max: 2, weight: 3, bye: true });
   await agent.elect(9, "0");
   await agent.elect(9, "1");
   const [zero, one] = [await started(), await started()];

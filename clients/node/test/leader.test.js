@@ -24,7 +24,7 @@ test("leader, a refused try and a handle name the same term", async (t) => {
 test("a burst of questions needs one connection", async (t) => {
   const { socket, accept } = await listen(t);
   const calls = Array.from({ length: 100 }, () => leader("nightly", { socket }));
-  const agent = await accept(["leader", "bye"]);
+  const agent = await accept();
   assert.deepEqual(agent.request, { op: "leader", v: 1, election: "nightly" });
   agent.send({ ev: "leader", member: "a", token: 7 });
   for (const found of await Promise.all(calls)) assert.equal(found.member, "a");
