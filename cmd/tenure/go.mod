@@ -13,22 +13,23 @@ require (
 	github.com/redis/go-redis/v9 v9.24.1
 	github.com/spf13/cobra v1.10.2
 	github.com/spf13/pflag v1.1.0
-	github.com/tenure-go/tenure v0.0.0-20270108105257-a17b1f666f0f
-	github.com/tenure-go/tenure/embedded v0.0.0-20270108105257-a17b1f666f0f
-	github.com/tenure-go/tenure/promtrace v0.0.0-20270108105257-a17b1f666f0f
-	github.com/tenure-go/tenure/store/consulstore v0.0.0-20270108105257-a17b1f666f0f
-	github.com/tenure-go/tenure/store/etcdstore v0.0.0-20270108105257-a17b1f666f0f
-	github.com/tenure-go/tenure/store/kubestore v0.0.0-20270108105257-a17b1f666f0f
-	github.com/tenure-go/tenure/store/mysqlstore v0.0.0-20270108105257-a17b1f666f0f
-	github.com/tenure-go/tenure/store/natsstore v0.0.0-20270108105257-a17b1f666f0f
-	github.com/tenure-go/tenure/store/pgstore v0.0.0-20270108105257-a17b1f666f0f
-	github.com/tenure-go/tenure/store/redisstore v0.0.0-20270108105257-a17b1f666f0f
-	github.com/tenure-go/tenure/store/s3store v0.0.0-20270108105257-a17b1f666f0f
-	github.com/tenure-go/tenure/store/sqlitestore v0.0.0-20270108105257-a17b1f666f0f
+	github.com/tenure-go/tenure v0.0.0-20270108135936-2ce956655af5
+	github.com/tenure-go/tenure/embedded v0.0.0-20270108135936-2ce956655af5
+	github.com/tenure-go/tenure/promtrace v0.0.0-20270108135936-2ce956655af5
+	github.com/tenure-go/tenure/store/consulstore v0.0.0-20270108135936-2ce956655af5
+	github.com/tenure-go/tenure/store/etcdstore v0.0.0-20270108135936-2ce956655af5
+	github.com/tenure-go/tenure/store/kubestore v0.0.0-20270108135936-2ce956655af5
+	github.com/tenure-go/tenure/store/mysqlstore v0.0.0-20270108135936-2ce956655af5
+	github.com/tenure-go/tenure/store/natsstore v0.0.0-20270108135936-2ce956655af5
+	github.com/tenure-go/tenure/store/pgstore v0.0.0-20270108135936-2ce956655af5
+	github.com/tenure-go/tenure/store/redisstore v0.0.0-20270108135936-2ce956655af5
+	github.com/tenure-go/tenure/store/s3store v0.0.0-20270108135936-2ce956655af5
+	github.com/tenure-go/tenure/store/sqlitestore v0.0.0-20270108135936-2ce956655af5
 	go.etcd.io/etcd/client/v3 v3.7.5
 	golang.org/x/net v0.65.0
 	golang.org/x/sys v0.51.0
 	golang.org/x/term v0.49.0
+	golang.org/x/text v0.45.0
 	k8s.io/klog/v2 v2.140.0
 	sigs.k8s.io/yaml v1.6.0
 )
@@ -126,7 +127,6 @@ require (
 	golang.org/x/exp v0.0.0-20261211212107-2c960c75c82f // indirect
 	golang.org/x/oauth2 v0.38.0 // indirect
 	golang.org/x/sync v0.25.0 // indirect
-	golang.org/x/text v0.45.0 // indirect
 	golang.org/x/time v0.16.0 // indirect
 	google.golang.org/genproto/googleapis/api v0.0.0-20260921155816-b14227669459 // indirect
 	google.golang.org/genproto/googleapis/rpc v0.0.0-20260921155816-b14227669459 // indirect
