@@ -131,7 +131,7 @@ func (c shardsTest) wrongURLsSayWhatToDo() {
 			other = "redis://" + n.Addr()
 		}
 	}
-	wantError(c.t, use(c.ctx, other+"/"), store.ErrUnsupported, "name=NAME")
+	wantError(c.t, use(c.ctx, other+"/?key=tenure"), store.ErrUnsupported, "name=NAME")
 	wantError(c.t, use(c.ctx, other+"/?addr="+c.Nodes[0].Addr()), store.ErrInvalid, "name=NAME")
 	wantError(c.t, use(c.ctx, address(c.t)+"/?name=a&addr="+server(c.t).Addr()), store.ErrInvalid, "remove addr")
 	wantError(c.t, use(c.ctx, other+"/?name=a&addr=host"), store.ErrInvalid, "addr=HOST:PORT")
