@@ -3,6 +3,7 @@ package guard
 import (
 	"errors"
 	"os"
+	"slices"
 	"syscall"
 	"testing"
 	"time"
@@ -12,14 +13,19 @@ import (
 	"github.com/tenure-go/tenure/internal/testenv"
 )
 
-// awaitWire waits until the guard has aimed a wire of pr at p's group.
+// awaitWire waits until the guard has aimed a wire of pr at p's group. The guard sets the owners of the two ends one after the other, and a
+// wire with only one owner may not trip.
 func awaitWire(t *testing.T, pr *Process, p *puppet) {
 	t.Helper()
+	aimed := func(fd int) bool {
+		// The result is the negative ID, which looks like an error number if it is small.
+		owner, err := unix.FcntlInt(uintptr(fd), unix.F_GETOWN, 0)
+		return owner == -p.pgid || errors.Is(err, syscall.Errno(p.pgid))
+	}
 	testenv.Eventually(t, "a tripwire", func() bool {
 		_ = pr.Extend(in(time.Hour))
-		for _, fd := range pr.wires.fds {
-			// The result is the negative ID, which looks like an error number if it is small.
-			if owner, err := unix.FcntlInt(uintptr(fd), unix.F_GETOWN, 0); owner == -p.pgid || errors.Is(err, syscall.Errno(p.pgid)) {
+		for ends := range slices.Chunk(pr.wires.fds, 2) {
+			if aimed(ends[0]) && aimed(ends[1]) {
 				return true
 			}
 		}
