@@ -20,6 +20,7 @@ func Every(period time.Duration) Schedule { return schedule.Every(period) }
 // Parse parses a schedule in one of these forms:
 //
 //	0 3 * * 1-5                  minute, hour, day, month and weekday, as in a crontab
+//	0 3 L * *                    on the last day of the month; L may be part of a list, as in 15,L
 //	*/10 0 3 * * 1-5 *           with the second in front and the year at the end, as in supercronic
 //	0 3 * * 1-5 2030             with a year; six fields that don't end in a year are rejected as ambiguous
 //	@daily                       also @hourly, @midnight, @weekly, @monthly, @yearly and @annually

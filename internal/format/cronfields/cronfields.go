@@ -1,7 +1,7 @@
 // Package cronfields parses the fields of a cron schedule. Package once and the crontab parser share it.
 //
 // A schedule with five fields follows Debian's cron. As in supercronic, a sixth field is the year, and a schedule with seven fields also
-// begins with the seconds.
+// begins with the seconds. In the day field, L means the last day of the month.
 package cronfields
 
 import (
@@ -18,6 +18,9 @@ import (
 
 // ErrNoDay is the error for a schedule that can never match, such as "0 0 31 2 *" (February 31).
 var ErrNoDay = errors.New("names a day that does not exist")
+
+// LastDay is the value of L in the day field. It stands for the last day of each month.
+const LastDay = 0
 
 // Field is one field of a schedule.
 type Field struct {
@@ -61,8 +64,11 @@ func (f *Field) Values(text string) (values []int, err error) {
 	return slices.Compact(values), nil
 }
 
-// parse reads N, N-M, N-M/STEP, * or */STEP.
+// parse reads N, N-M, N-M/STEP, * or */STEP, and L in the day field.
 func (f *Field) parse(text string) (low, high, step int, err error) {
+	if f == Day && text == "L" {
+		return LastDay, LastDay, 1, nil
+	}
 	values, by, stepped := strings.Cut(text, "/")
 	from, to, ranged := strings.Cut(values, "-")
 	low, high, step = f.min, f.max, 1
@@ -76,7 +82,13 @@ func (f *Field) parse(text string) (low, high, step int, err error) {
 	if stepped && err == nil {
 		step, err = strconv.Atoi(by)
 	}
-	switch {
+	switch hasL := strings.ContainsAny(text, "Ll"); {
+	case hasL && f == Day:
+		err = fmt.Errorf("day %q: L (the last day of the month) must stand alone or in a list, as in 15,L; "+
+			"for another day near the end of the month, use 22-31 and let the command check the date", text)
+	case hasL && f == Weekday:
+		err = fmt.Errorf("weekday %q: L is supported only in the day field, as the last day of the month; "+
+			"for the last Friday, use fri and let the command check the date", text)
 	case err != nil:
 		err = fmt.Errorf("%s %q: want a number from %d to %d, *, 1-5, 1,3,5 or */5", f.name, text, f.min, f.max)
 	case step < 1:
@@ -111,8 +123,8 @@ func (f *Field) last() int {
 
 var word = regexp.MustCompile(`[A-Za-z]{4,}`)
 
-// Normalize rewrites five to seven fields in the syntax of Debian's cron, which every release of Tenure can parse. The result has five
-// fields, or seven if the schedule specifies seconds or years.
+// Normalize rewrites five to seven fields in the syntax of Debian's cron, which every release of Tenure can parse. Only L has no equivalent
+// there. The result has five fields, or seven if the schedule specifies seconds or years.
 func Normalize(fields []string) []string {
 	fields = slices.Clone(fields)
 	for i, f := range Layout(len(fields)) {
@@ -142,6 +154,9 @@ func Normalize(fields []string) []string {
 func (f *Field) normalize(part string, supercronic bool) string {
 	if part == "?" {
 		return "*"
+	}
+	if f == Day && part == "l" {
+		return "L"
 	}
 	part = word.ReplaceAllStringFunc(part, func(name string) string {
 		if _, err := f.value(name); err == nil {

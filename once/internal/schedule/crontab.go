@@ -26,6 +26,9 @@ type crontab struct {
 	zoneName string // empty if the zone has no name that other hosts can load
 }
 
+// lastDay is the bit in crontab.days for the last day of the month.
+const lastDay = 1 << cronfields.LastDay
+
 var crontabWords = map[string]string{
 	"@yearly": "0 0 1 1 *", "@annually": "0 0 1 1 *", "@monthly": "0 0 1 * *", "@weekly": "0 0 * * 0",
 	"@daily": "0 0 * * *", "@midnight": "0 0 * * *", "@hourly": "0 * * * *",
@@ -70,6 +73,12 @@ func parseCrontab(text string, zone *time.Location) (*crontab, error) {
 	from := time.Now()
 	if fields[yearField] != "*" {
 		c.years, from = values[yearField], time.Time{} // accept past years, so that a stored schedule still parses after its last year
+	}
+	if c.days&lastDay != 0 { // give the same days the same bits, because schedules are compared by them
+		c.days &^= 1 << 31
+		if otherEnds := uint64(1<<28 | 1<<29 | 1<<30); c.days&otherEnds == otherEnds {
+			c.days = c.days&^lastDay | 1<<31
+		}
 	}
 	if c.weekdays&(1<<7) != 0 {
 		c.weekdays |= 1 // both 0 and 7 mean Sunday
@@ -155,7 +164,7 @@ func (c *crontab) nextMinute(t time.Time) time.Time {
 
 // The method on reports whether the job runs on a day.
 func (c *crontab) on(day time.Time) bool {
-	date := c.days&(1<<day.Day()) != 0
+	date := c.days&(1<<day.Day()) != 0 || c.days&lastDay != 0 && day.AddDate(0, 0, 1).Day() == 1
 	weekday := c.weekdays&(1<<int(day.Weekday())) != 0
 	month := c.months&(1<<int(day.Month())) != 0
 	if c.both {

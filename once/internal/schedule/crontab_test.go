@@ -26,6 +26,11 @@ func TestCrontab(t *testing.T) {
 		{"0 0 13 * 5", "UTC", "2026-02-01 00:00", []string{"2026-02-06 00:00 UTC", "2026-02-13 00:00 UTC", "2026-02-20 00:00 UTC"}},    // either
 		{"0 0 */2 * Mon", "UTC", "2027-01-01 00:00", []string{"2027-01-11 00:00 UTC", "2027-01-25 00:00 UTC", "2027-02-01 00:00 UTC"}}, // both
 		{"0 0 29 FEB *", "UTC", "2096-03-01 00:00", []string{"2104-02-29 00:00 UTC"}},
+		{"0 23 L * *", "Asia/Tokyo", "2027-12-30 23:00", []string{"2027-12-31 23:00 JST", "2028-01-31 23:00 JST", "2028-02-29 23:00 JST"}},
+		{"0 0 15,l * *", "UTC", "2027-02-01 00:00", []string{"2027-02-15 00:00 UTC", "2027-02-28 00:00 UTC", "2027-03-15 00:00 UTC"}},
+		{"0 0 L * mon", "UTC", "2027-04-25 00:00", []string{"2027-04-26 00:00 UTC", "2027-04-30 00:00 UTC", "2027-05-03 00:00 UTC"}}, // either
+		{"0 0 0 L 2 ? 2099", "UTC", "2027-01-01 00:00", []string{"2099-02-28 00:00 UTC"}},
+		{"30 2 L * *", "Europe/Berlin", "2030-03-01 00:00", []string{"2030-03-31 03:00 CEST", "2030-04-30 02:30 CEST"}}, // 2:30 is skipped
 		{"@weekly", "UTC", "2026-12-21 00:00", []string{"2026-12-27 00:00 UTC"}},
 		{"@hourly", "Asia/Kolkata", "2026-12-21 00:00", []string{"2026-12-21 01:00 IST"}},
 		// The clocks skip from 2:00 to 3:00, and repeat the hour from 2:00 on.
@@ -122,7 +127,13 @@ func TestInvalidCrontabs(t *testing.T) {
 		"0 0 1 jun-jan *":           `month "jun-jan": 6 comes after 1; write two ranges`,
 		"0 0 * * 8":                 `weekday "8"`,
 		"0 0 * * fri#2":             `weekday "fri#2"`,
-		"0 0 L * *":                 `day "L"`,
+		"0 0 L-3 * *":               `day "L-3": L (the last day of the month) must stand alone`,
+		"0 0 LW * *":                `day "LW": L (the last day of the month) must stand alone`,
+		"0 0 28-l * *":              `day "28-l": L (the last day of the month) must stand alone`,
+		"0 0 L/2 * *":               `day "L/2": L (the last day of the month) must stand alone`,
+		"0 0 * * 5L":                `weekday "5L": L is supported only in the day field`,
+		"0 0 * * L":                 `weekday "L": L is supported only in the day field`,
+		"0 L * * *":                 `hour "L": want a number`,
 		"5/15 * * * *":              "write 5-59/15",
 		"*/0 * * * *":               "the step must be at least 1",
 		"*/-5 * * * *":              "the step must be at least 1",
@@ -145,7 +156,8 @@ func TestInvalidCrontabs(t *testing.T) {
 // FuzzCrontab checks that each schedule that is accepted has a next time, which matches its fields
 // unless the clocks change.
 func FuzzCrontab(f *testing.F) {
-	for _, line := range []string{"0 3 * * *", "*/7 1-5/2 1,15 * mon-fri", "@monthly", "59 23 31 12 7", "0 0 29 2 *", "* * */31 * *", "0 0 1 1 0-7/7", "5/20 30 2 ? * sat-sun *", "0 0 29 2 * 2028-2099"} {
+	for _, line := range []string{"0 3 * * *", "*/7 1-5/2 1,15 * mon-fri", "@monthly", "59 23 31 12 7", "0 0 29 2 *", "* * */31 * *", "0 0 1 1 0-7/7", "5/20 30 2 ? * sat-sun *", "0 0 29 2 * 2028-2099",
+		"30 2 L * *", "0 0 15,l 2 fri", "0 0 L-3 * 5L"} {
 		f.Add(line, int64(1798761600))
 	}
 	berlin, err := time.LoadLocation("Europe/Berlin")

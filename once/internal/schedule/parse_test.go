@@ -38,6 +38,7 @@ func TestDescribe(t *testing.T) {
 		`TZ="Europe/Berlin" 0 3 * * *`:  {"0 3 * * *", "Europe/Berlin"},
 		"CRON_TZ=Asia/Tokyo @every 24h": {"@every 1d", "UTC"},
 		"@every 600m":                   {"@every 10h", "UTC"},
+		"0 0 15,l * *":                  {"0 0 15,L * *", "UTC"},
 		"@every 10m":                    {"@every 10m", "UTC"},
 	} {
 		if text, zone := Describe(parsed(t, given)); [2]string{text, zone} != want {
@@ -58,7 +59,7 @@ func TestDescribe(t *testing.T) {
 func TestSpellingsOfTheSameTimesAreEqual(t *testing.T) {
 	t.Parallel()
 	groups := [][]string{
-		{"@daily", "0 0 * * *", "TZ=Etc/UTC @midnight", "0 0 1-31 jan-dec 0-7", "0 0 5 * 0-6", "@every 1d"},
+		{"@daily", "0 0 * * *", "TZ=Etc/UTC @midnight", "0 0 1-31 jan-dec 0-7", "0 0 5 * 0-6", "0 0 1-30,L * *", "0 0 L * 0-6", "@every 1d"},
 		{"TZ=Europe/London @daily"}, // as UTC in winter
 		{"TZ=Europe/Berlin @daily", "TZ=Europe/Paris 0 0 * * *"},
 		{"@weekly", "0 0 * * 7", "0 0 * * sun"},
@@ -67,6 +68,7 @@ func TestSpellingsOfTheSameTimesAreEqual(t *testing.T) {
 		{"*/7 * * * *"}, {"@every 7m", "@every 420s"}, {"@every 90s"},
 		{"*/10 * * * * * *", "@every 10s"}, {"5 * * * * * *"}, {"0 0 * * * 2030"},
 		{"0 0 13 * 5"}, {"0 0 13 * *"},
+		{"0 0 L * *", "0 0 l * ?", "0 0 31,L * *"}, {"0 0 31 * *"}, {"0 0 30,L * *"}, {"0 0 28-31 * *", "0 0 28-30,L * *"},
 	}
 	for i, one := range groups {
 		for k, other := range groups {
@@ -74,6 +76,9 @@ func TestSpellingsOfTheSameTimesAreEqual(t *testing.T) {
 				for _, b := range other {
 					if got := SameTimes(parsed(t, a), parsed(t, b), time.Date(2026, 1, 1, 0, 0, 0, 0, time.UTC)); got != (i == k) {
 						t.Errorf("%q and %q are the same: %v", a, b, got)
+					}
+					if got := Fingerprint(parsed(t, a)) == Fingerprint(parsed(t, b)); got != (i == k) {
+						t.Errorf("%q and %q have the same fingerprint: %v", a, b, got)
 					}
 				}
 			}
