@@ -20,7 +20,9 @@ type Again struct {
 	Zone     *time.Location // zone in which to interpret a Text that has no UTC offset
 	OwnZone  bool           // the user chose Zone, so the stored schedule's zone doesn't override it
 
-	otherZone bool // the job's stored zone is unnamed, and differs from Zone
+	otherZone bool        // the job's stored zone is unnamed, and differs from Zone
+	recorded  []time.Time // see recordedTimes
+	isStored  bool        // Schedule is the job's stored schedule
 }
 
 // unnamedZone is the value of once.Job.Zone if the host could not determine its time zone's name.
@@ -32,11 +34,28 @@ func (a Again) Time(ctx context.Context, st store.Store, name string) (time.Time
 	if err != nil && !errors.Is(err, once.ErrNoJob) && !errors.Is(err, tenure.ErrCorrupt) {
 		return time.Time{}, err
 	}
-	known := slices.Clone(job.Missed)
+	a = a.withScheduleOf(job)
+	text, zone := once.Describe(a.Schedule)
+	a.recorded, a.isStored = recordedTimes(job), text == job.Schedule && zone == job.Zone
+	known := slices.Clone(a.recorded)
 	for _, r := range job.Runs {
 		known = append(known, r.At)
 	}
-	return a.withScheduleOf(job).Past(known, time.Now())
+	return a.Past(known, time.Now())
+}
+
+// recordedTimes returns the sorted times that the job is known to have had, under its current schedule or an earlier one. It omits covered
+// times, because another time's run has done their work.
+func recordedTimes(job once.Job) []time.Time {
+	times := append(slices.Clone(job.Missed), job.LastMissed)
+	for _, r := range job.Runs {
+		unscheduled := r.ByHand && r.Began.Sub(r.At) < time.Second // such a run has its own start as its time
+		if !unscheduled && r.State != once.Covered {
+			times = append(times, r.At)
+		}
+	}
+	slices.SortFunc(times, time.Time.Compare)
+	return slices.CompactFunc(slices.DeleteFunc(times, time.Time.IsZero), time.Time.Equal)
 }
 
 // withScheduleOf returns a copy of a that uses the job's stored schedule and time zone. If the user gave a cron schedule, only the zone is
@@ -116,7 +135,8 @@ func (a Again) Past(known []time.Time, now time.Time) (time.Time, error) {
 
 const seeJobs = `"tenure jobs NAME" lists the past times`
 
-// onDay returns the scheduled time on the given date. It fails unless there is exactly one.
+// onDay returns the scheduled time on the given date. It fails unless there is exactly one. The schedule may have changed since that date,
+// so a recorded time takes precedence over it.
 func (a Again) onDay(date time.Time) (time.Time, error) {
 	if a.Schedule == nil {
 		return time.Time{}, a.invalid(`the job's schedule is unknown; add the time, as in "%s 03:00"`, date.Format(time.DateOnly))
@@ -125,11 +145,22 @@ func (a Again) onDay(date time.Time) (time.Time, error) {
 	end, _, _ := instants(date.AddDate(0, 0, 1), a.Zone)
 	within := func(t time.Time) bool { return !t.IsZero() && t.Before(end) }
 	at := a.firstFrom(begin)
-	switch {
+	several := within(at) && within(a.Schedule.Next(at))
+	from, _ := slices.BinarySearchFunc(a.recorded, begin, time.Time.Compare)
+	to, _ := slices.BinarySearchFunc(a.recorded, end, time.Time.Compare)
+	fromOldSchedule := func(t time.Time) bool { return !a.isJobTime(t, nil) }
+	switch recorded := a.recorded[from:to]; {
+	case len(recorded) > 1:
+		return at, a.invalid("that day has more than one scheduled time; add the time, as in %s or %s; %s", a.show(recorded[0]), a.show(recorded[1]), seeJobs)
+	case len(recorded) == 1 && (!several || fromOldSchedule(recorded[0])):
+		return recorded[0], nil
 	case !within(at):
 		return at, a.invalid("the schedule has no time on that day; %s", seeJobs)
-	case within(a.Schedule.Next(at)):
+	case several:
 		return at, a.invalid("that day has more than one scheduled time; add the time, as in %s", a.show(at))
+	case a.isStored && slices.ContainsFunc(a.recorded[max(from-1, 0):], fromOldSchedule): // the last time before that day, or a later one
+		return at, a.invalid("no run or missed time is recorded on that day, and the job may have had another schedule then; "+
+			"to run it for the current schedule's time, write %s", a.show(at))
 	}
 	return at, nil
 }

@@ -2,6 +2,7 @@ package jobopt
 
 import (
 	"context"
+	"errors"
 	"strings"
 	"testing"
 	"testing/synctest"
@@ -53,6 +54,56 @@ func TestAgainReadsALocalTimeInTheZoneOfTheJob(t *testing.T) {
 					t.Fatal(err)
 				}
 				at, err := c.flag.Time(t.Context(), st, "job")
+				got := at.UTC().Format(time.RFC3339)
+				if err != nil {
+					got = err.Error()
+				}
+				if !strings.Contains(got, c.want) || (err == nil) != strings.HasSuffix(c.want, "Z") {
+					t.Errorf("got %s, want %s", got, c.want)
+				}
+			})
+		})
+	}
+}
+
+func TestAgainWithADateAfterAChangeOfSchedule(t *testing.T) {
+	// Each call is "DAY HOUR SCHEDULE", and runs the job on that day of January 2000.
+	const three, four, hourly = " 0 3 * * *", " 0 4 * * *", " 0 * * * *"
+	for _, c := range []struct {
+		name  string
+		calls []string
+		again string
+		want  string // a time, or a part of an error
+	}{
+		{"run of the old schedule", []string{"2 3" + three, "3 4" + four}, "2000-01-02", "2000-01-02T03:00:00Z"},
+		{"run of the new schedule", []string{"2 3" + three, "3 4" + four}, "2000-01-03", "2000-01-03T04:00:00Z"},
+		{"missed time", []string{"2 3" + three, "4 3" + three, "5 4" + four}, "2000-01-03", "2000-01-03T03:00:00Z"},
+		{"new schedule skips the day", []string{"2 3" + three, "5 4 0 4 5 * *"}, "2000-01-02", "2000-01-02T03:00:00Z"},
+		{"new schedule is hourly", []string{"2 4 30 3 * * *", "3 4" + hourly}, "2000-01-02", "2000-01-02T03:30:00Z"},
+		{"two runs", []string{"2 3" + three, "2 4" + four}, "2000-01-02", "2000-01-02T03:00:00Z or 2000-01-02T04:00:00Z;"},
+		{"covered time", []string{"2 3" + three, "2 4 CRON_TZ=Atlantic/Azores" + three}, "2000-01-02", "2000-01-02T03:00:00Z"},
+		{"one run of an hourly job", []string{"2 3" + hourly}, "2000-01-02", "more than one"},
+		{"day between the schedules", []string{"2 3 0 3 2 * *", "5 4" + four}, "2000-01-03", "another schedule"},
+		{"day before the old schedule's runs", []string{"2 3" + three, "3 4" + four}, "2000-01-01", "another schedule"},
+		{"same day with a time", []string{"2 3" + three, "3 4" + four}, "2000-01-01 04:00", "2000-01-01T04:00:00Z"},
+	} {
+		t.Run(c.name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				st := memstore.New()
+				defer st.Close()
+				for _, call := range c.calls {
+					parts := strings.SplitN(call, " ", 3)
+					at, badTime := time.Parse("2006-1-2 15", "2000-1-"+parts[0]+" "+parts[1])
+					s, err := once.Parse(parts[2], time.UTC)
+					if err := errors.Join(badTime, err); err != nil {
+						t.Fatal(err)
+					}
+					time.Sleep(time.Until(at))
+					if _, err := once.Do(t.Context(), st, "job", s, func(context.Context, once.Run) error { return nil }, once.Options{Warn: func(error) {}}); err != nil {
+						t.Fatal(err)
+					}
+				}
+				at, err := Again{Text: c.again, Zone: time.UTC}.Time(t.Context(), st, "job")
 				got := at.UTC().Format(time.RFC3339)
 				if err != nil {
 					got = err.Error()
