@@ -12,6 +12,7 @@ import (
 	"github.com/tenure-go/tenure/internal/concurrency/retry"
 	"github.com/tenure-go/tenure/internal/election/errclass"
 	"github.com/tenure-go/tenure/internal/format/keyspace"
+	"github.com/tenure-go/tenure/store"
 )
 
 // audits tracks the jobs that may have missed a scheduled time. Checking every job would be expensive, so a replica only audits a job that
@@ -21,6 +22,7 @@ import (
 //	state    event                                                                      next state
 //	-------  -------------------------------------------------------------------------  ----------
 //	any      a time passes without a record or without a trigger, or a task is new      suspect
+//	any      this replica replaces the stored schedule                                  suspect
 //	suspect  a read finds a run, or a recorded miss, at or after the suspected time     clear
 //	suspect  the task is removed, or the store permanently refuses to record the miss   clear
 //
@@ -99,6 +101,17 @@ func (r *replica) suspect(job string, d possibleMiss) {
 	}
 }
 
+// suspectChange starts checking the job if the call's schedule differs from the stored one in e, because the call may have carried over
+// missed times that nobody has reported.
+func (r *replica) suspectChange(c *call, e *store.Entry) {
+	if e == nil {
+		return
+	}
+	if old, err := decodeSpec(e.Value); err == nil && !old.agrees(c.schedule, c.opts.Clock()) {
+		r.suspect(c.job, possibleMiss{})
+	}
+}
+
 // audit polls a job until its possible miss is resolved or the scheduler stops.
 func (r *replica) audit(job string) {
 	a := auditor{r: r, job: job, st: r.st}
@@ -168,11 +181,15 @@ func (a *auditor) read(t Task, d possibleMiss) (m Missed, resolved bool, err err
 	if d.givenUp && (unclaimed || waitIsOver) {
 		a.givenUp = d.at
 	}
+	carried := k.spec.lastCarried()
+	if unclaimed { // the same goes for a time of an earlier schedule, which another replica may still have
+		a.givenUp = later(a.givenUp, carried)
+	}
 	a.reports, a.knownCauses = t.Missed != nil, r.audits.knownCauses(a.job)
 	m, err = a.take(context.WithoutCancel(r.stop), k, now) // a shutdown must not cancel this, or a claimed report could be lost
-	handledUpTo := later(k.spec.Since, a.mark(k.spec, now))
-	handled := k.hasRunFrom(d.at, now) || !d.at.After(handledUpTo)
-	return m, handled && !k.paused, err
+	mark := a.mark(k.spec, now)
+	handled := func(at, upTo time.Time) bool { return k.hasRunFrom(at, now) || !at.After(upTo) }
+	return m, handled(d.at, later(k.spec.Since, mark)) && handled(carried, mark) && !k.paused, err
 }
 
 // readOwnJob is a cheaper readJob that skips the replicas and members of other services.

@@ -17,11 +17,11 @@ func (k *jobKeys) setLateness(j *Job, s Schedule, now time.Time) {
 	if isFuture(since, now) && len(runs) > 0 {
 		since = runs[0].At
 	}
-	newest := since
+	var lastRun time.Time
 	for _, r := range runs {
-		newest = later(newest, r.At)
+		lastRun = later(lastRun, r.At)
 	}
-	j.Next, j.Due = s.Next(now).UTC(), s.Next(newest).UTC()
+	j.Next, j.Due = s.Next(now).UTC(), s.Next(later(since, lastRun)).UTC()
 	overdueBefore := now.Add(-allowance(s, j.Due)).Add(-lastStartDelay(s, runs))
 	j.Late = !j.Paused && !j.Due.IsZero() && j.Due.Before(overdueBefore)
 
@@ -31,11 +31,19 @@ func (k *jobKeys) setLateness(j *Job, s Schedule, now time.Time) {
 			tooLateBefore = later(tooLateBefore, r.At) // once a scheduled time has a run, it is too late for all earlier times
 		}
 	}
-	expected := timesBetween(s, later(since, k.horizon(runs)), tooLateBefore, 2*keptRuns)
-	k.setMissed(j, expected, runs, now)
+	// A replica that still has an earlier schedule may run one of its times after all. So such a time gets the usual allowance, and is
+	// forgotten when its record may have been deleted.
+	horizon := k.horizon(runs)
+	carried := slices.DeleteFunc(slices.Clone(k.spec.Missed), func(t time.Time) bool {
+		return !t.After(horizon) || !t.Before(tooLateBefore) && now.Sub(t) <= allowance(s, t)
+	})
+	k.setMissed(j, append(carried, timesBetween(s, later(since, horizon), tooLateBefore, 2*keptRuns)...), runs, now)
+	if i := slices.IndexFunc(j.Missed, lastRun.Before); i >= 0 && j.Missed[i].Before(since) { // a change of schedule does not end lateness
+		j.Due, j.Late = j.Missed[i], !j.Paused
+	}
 }
 
-// setMissed sets Missed and LastMissed. The missed times are the expected times and the recorded misses, minus those that had a run.
+// setMissed sets Missed and LastMissed. The missed times are the expected times, minus those that had a run.
 func (k *jobKeys) setMissed(j *Job, expected []time.Time, runs []storedRun, now time.Time) {
 	ran := map[int64]bool{}
 	for _, r := range runs {
@@ -47,7 +55,7 @@ func (k *jobKeys) setMissed(j *Job, expected []time.Time, runs []storedRun, now 
 		trimmed := !t.After(k.spec.Trimmed) && !isFuture(k.spec.Trimmed, now)
 		return ran[t.UnixNano()] || trimmed
 	}
-	j.Missed = last(slices.DeleteFunc(slices.Concat(k.spec.Missed, expected), mayHaveRun), keptRuns)
+	j.Missed = last(slices.DeleteFunc(expected, mayHaveRun), keptRuns)
 
 	recorded := k.spec.LastMissed
 	madeUp := recorded.Equal(k.spec.MadeUp) || ran[recorded.UnixNano()] && !failedByHand(runs, recorded)
