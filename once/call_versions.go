@@ -83,7 +83,7 @@ func sourceKey(job string) string { return keyspace.DataPrefix + keyspace.JobSou
 // withVersions extends a leader's query to the job's versions.
 func (p *progress) withVersions(q store.Query) store.Query {
 	for _, v := range p.versions {
-		q.Keys = append(q.Keys, keyspace.PauseKey(v.job), sourceKey(v.job))
+		q.Keys = append(q.Keys, keyspace.PauseKey(v.job), sourceKey(v.job), ledgerKey(v.job))
 	}
 	if p.versions != nil {
 		q.Keys, q.Prefixes = append(q.Keys, p.versionKeys()...), append(q.Prefixes, keyspace.DrainPrefix)
@@ -150,7 +150,7 @@ func (t *turn) stepBesideVersions(ctx context.Context, js jobState) (handled boo
 	case o.run.State != "":
 		return true, t.writeInstead(ctx, js, t.coveredBy(cmp.Or(o.run.marks.CoveredBy, o.job), o.run), store.Tx{})
 	}
-	if r, ok := t.rivalRun(js); ok {
+	if r, ok := t.rivalRun(js); ok && js.ledger == nil { // a ledger has only one schedule for each period
 		return true, t.writeInstead(ctx, js, t.coveredBy(t.job, r), store.Tx{})
 	}
 	return false, nil

@@ -54,6 +54,7 @@ type missMarks struct {
 	MadeUp     time.Time `json:"made_up,omitzero"`     // equals LastMissed once a manual run has made up for it; outlives that run's record
 	Reported   time.Time `json:"reported,omitzero"`    // missed times up to this one have already been reported
 	Reporter   string    `json:"reporter,omitempty"`   // ID of the report that last advanced Reported
+	Blocked    time.Time `json:"blocked,omitzero"`     // the last time at which the job was reported as blocked
 	Gaps       gaps      `json:"gaps,omitempty"`       // the causes of the most recent missed times
 }
 

@@ -1,6 +1,7 @@
 package once
 
 import (
+	"bytes"
 	"crypto/sha256"
 	"encoding/json"
 	"slices"
@@ -33,6 +34,8 @@ type peer struct {
 	Since     time.Time `json:"since,omitzero"` // when Jobs, Schedules or Zones last changed
 	// Zones holds the replica's UTC offsets for the time zones of its jobs, by zone name.
 	Zones map[string]schedule.Offsets `json:"zones,omitempty"`
+	// Ordered holds the jobHash of each job with Task.InOrder, by that limit.
+	Ordered map[int][]byte `json:"ordered,omitempty"`
 	// Refused is the reason that was passed to Scheduler.Refuse.
 	Refused string `json:"refused,omitempty"`
 	// Start is a random ID for one call of Scheduler.Run. Unlike a member's ID, it changes whenever the replica loses its memory. Vouched
@@ -82,6 +85,27 @@ func decodePeer(value []byte) (p peer, ok bool) {
 func (p peer) has(job string) bool {
 	_, ok := p.digests[hashJob(job)]
 	return ok
+}
+
+// limitOf returns the replica's Task.InOrder for a job.
+func (p peer) limitOf(job string) int {
+	for limit, jobs := range p.Ordered {
+		if hasJob(jobs, job) {
+			return limit
+		}
+	}
+	return 0
+}
+
+// hasJob reports whether the concatenated hashes include the job's.
+func hasJob(hashes []byte, job string) bool {
+	h := hashJob(job)
+	for other := range slices.Chunk(hashes, len(h)) {
+		if bytes.Equal(other, h[:]) {
+			return true
+		}
+	}
+	return false
 }
 
 func (p peer) sharesJob(other peer) bool {

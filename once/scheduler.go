@@ -42,6 +42,10 @@ type Task struct {
 	// is skipped, unless it was less than a minute ago. A scheduler only catches up if the store already had the job, with the same
 	// schedule, at that time.
 	CatchUp bool
+	// InOrder, if not 0, runs the job for every scheduled time from now on, oldest first, as in [Options]. CatchUp and WaitTimeout then
+	// have no effect, and Missed is called when the job becomes blocked. Outstanding times keep their schedule, and follow a renamed task.
+	// Once no replica has InOrder, they count as missed.
+	InOrder int
 	// Grace, if not 0, replaces SchedulerOptions.Grace for this task.
 	Grace  time.Duration
 	Source Source // where the task was defined; optional
@@ -203,13 +207,16 @@ func (s *Scheduler) check(t Task) error {
 	if err := c.plan(t.Schedule, now); err != nil && (t.Schedule == nil || schedule.HasPastTime(t.Schedule, now)) {
 		return err
 	}
+	if err := checkInOrder(t.InOrder, t.Schedule); err != nil {
+		return err
+	}
 	return checkJob(scoped(s.opts.Scope, t.Name))
 }
 
 func (s *Scheduler) newCall(job string, t Task) (*call, error) {
 	c, err := newCall(s.st, job, t.Work, Options{
 		Retry: t.Retry, Retries: t.Retries, RetryDelay: t.RetryDelay, Finished: t.Finished, WaitTimeout: t.WaitTimeout, Timeout: t.Timeout,
-		Host: s.opts.Host, Member: s.opts.Member, Clock: s.opts.Clock,
+		InOrder: t.InOrder, Host: s.opts.Host, Member: s.opts.Member, Clock: s.opts.Clock,
 		Warn: func(err error) { s.warn(job, err) },
 	})
 	if err != nil {

@@ -138,6 +138,7 @@ func (g *reconciler) scan(ctx context.Context) (*scan, error) {
 	for _, t := range g.set.tasks {
 		guessed = append(guessed, t.Name)
 	}
+	ledgers := g.linked != nil || slices.ContainsFunc(g.set.tasks, func(t Task) bool { return t.InOrder > 0 })
 	tries := [][]string{known, guessed}
 	if scope == "" {
 		tries = tries[1:]
@@ -147,7 +148,7 @@ func (g *reconciler) scan(ctx context.Context) (*scan, error) {
 		if len(jobs) > maxNamed || g.isSmall() {
 			break
 		}
-		s, err := g.read(ctx, notesOf(scope, jobs))
+		s, err := g.read(ctx, notesOf(scope, jobs, ledgers))
 		if err != nil || s.suffices(g.opts.Clock()) {
 			return s, err
 		}
@@ -171,13 +172,16 @@ func outsideOf(scope string, jobs []string) []string {
 }
 
 // notesOf returns a query for the sources and schedules of the named jobs and of all jobs under the scope's prefix. It also selects any
-// shard groups with the same names.
-func notesOf(scope string, jobs []string) (q store.Query) {
+// shard groups with the same names, and the ledgers if they may matter.
+func notesOf(scope string, jobs []string, ledgers bool) (q store.Query) {
 	if scope != "" {
 		q = store.Prefix(keyspace.DataPrefix+keyspace.JobNotes+keyspace.ScopeStart(scope), groupsPrefix+keyspace.ScopeStart(scope))
 	}
 	for _, job := range jobs {
 		q.Keys = append(q.Keys, keyspace.DataPrefix+keyspace.JobSourceKey(job), keyspace.DataPrefix+keyspace.JobSpecKey(job), keyspace.GroupKey(job))
+		if ledgers {
+			q.Keys = append(q.Keys, ledgerKey(job))
+		}
 	}
 	return q
 }

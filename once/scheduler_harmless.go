@@ -23,6 +23,7 @@ import (
 //	has another version of one of our jobs                    it may have both, which ends their link
 //	dropped a job that no live replica has                    the job may have to be retired
 //	dropped one of our jobs, and had different sources        the store may still have its Source for the job
+//	has changed or left, and one of our tasks has InOrder     its schedule or limit may no longer apply
 //	has left, and the watch may have merged changes           it may have added a job just before leaving
 //
 // Invariants:
@@ -70,6 +71,8 @@ func (f *fleetView) isHarmless(before, now replicaKeys, merged bool) bool {
 		return false
 	case !before.exists():
 		return true
+	case len(rf.own.Ordered) > 0:
+		return false
 	case now.exists():
 		kept = now.peer.digests
 	}

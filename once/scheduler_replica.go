@@ -33,7 +33,7 @@ import (
 // scheduler_time.go chooses the times to run, scheduler_reconcile.go names and retires jobs, and scheduler_restore.go and
 // scheduler_vouch.go recover from a store that lost data. scheduler_census.go, scheduler_fleet.go and scheduler_runs.go keep a replica from
 // reading other services' jobs. scheduler_succession.go links renamed jobs, and scheduler_stop.go starts the jobs that were already due at
-// shutdown.
+// shutdown. scheduler_inorder.go and scheduler_ledgers.go handle Task.InOrder.
 
 // maxAuditReads limits how many of a scheduler's checks for missed times read the store concurrently.
 const maxAuditReads = 2
@@ -64,6 +64,7 @@ type replica struct {
 
 	announced  atomic.Pointer[peer]                 // this replica's published list of jobs, as of the last reconciliation
 	versions   atomic.Pointer[map[string][]version] // by job, as of the last reconciliation
+	ledgers    sync.Map                             // job name to *ledger; see knownLedger
 	fleet      fleetView
 	restored   atomic.Pointer[restorePoint]
 	memory     memory

@@ -59,11 +59,6 @@ func (g header) after(changes []change) header {
 	return g
 }
 
-func (g header) hasRestored(job string) bool {
-	h := hashJob(job)
-	return slices.ContainsFunc(slices.Collect(slices.Chunk(g.Restored, len(h))), func(b []byte) bool { return slices.Equal(b, h[:]) })
-}
-
 // memory holds the last finished run of each of a replica's jobs, so that it can be restored after a data loss. It also tracks the
 // requested runs in progress. The runFollower in scheduler_runs.go keeps it up to date.
 type memory struct {
@@ -173,7 +168,7 @@ func (g *reconciler) restorations(ctx context.Context, now header, epoch string,
 		return nil, err
 	}
 	for _, job := range slices.Sorted(maps.Keys(tasks)) {
-		if now.hasRestored(job) {
+		if hasJob(now.Restored, job) {
 			continue
 		}
 		c := change{job: job, restores: true, loss: "the store lost its data, and the job's last run could not be restored"}

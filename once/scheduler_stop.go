@@ -88,7 +88,7 @@ func (tc *taskCall) runLastCall(ctx context.Context, set int64, p *progress, gra
 	r := tc.r
 	begun := p.seen.revision != 0 || p.ran
 	heldByOrder := p.heldBy != nil && (p.heldBy.pause != nil || p.heldBy.drain != nil)
-	if tc.state != triggerWanted || !tc.isScheduled() || begun || heldByOrder || tc.inRestart && !tc.awaitBridge() {
+	if tc.state != triggerWanted || !tc.isScheduled() || tc.owed != nil || begun || heldByOrder || tc.inRestart && !tc.awaitBridge() {
 		return errStopped
 	}
 	<-r.left

@@ -53,6 +53,15 @@ type Job struct {
 	LastMissed time.Time
 	Paused     bool // an operator has paused the job's election, or moved the job to another store
 
+	// InOrder is the limit from Options.InOrder or Task.InOrder, or 0 if the job does not run in order. Owed is the number of outstanding
+	// times, counted up to one more than the limit, and Outstanding holds the first 50, oldest first. They are not in Missed. Such a job
+	// is late only if it has not begun or ended a run within the allowance.
+	InOrder, Owed int
+	Outstanding   []time.Time
+	// Blocked says why the oldest outstanding time needs an operator, or is empty; see [Job.Unblock]. A blocked job is not late.
+	Blocked string
+	Skipped []Skipped // the last 10 ranges of skipped times, oldest first
+
 	Source Source // as most recently recorded by a [Scheduler]
 	// Retired means that the job was removed from its schedulers. It is neither late nor failed, and has no next time.
 	Retired  bool
@@ -78,20 +87,21 @@ type Job struct {
 	Err error
 
 	causes       map[int64]string // why each missed time was missed, by UnixNano
+	again, skip  string           // see Unblock
 	failedBefore bool             // the run that ended before LastEnded failed or was lost
 	mending      bool             // Last is a running Again that has overwritten a failure; the failure still counts
 }
 
 // Failed reports whether the last finished run failed or was lost. The first failure after a success does not count while a retry is
 // pending, and neither does a lost run that a live scheduler is about to repeat. A failed job stays failed until a run succeeds or the job
-// is retired. A successful [Again] for an older time only clears a failure of that same time. A run that is still in progress 5 s after its
-// time limit also counts as failed.
+// is retired, or until the failed time is skipped. A successful [Again] for an older time only clears a failure of that same time. A run
+// that is still in progress 5 s after its time limit also counts as failed.
 func (j Job) Failed() bool {
 	if r := j.Last; r != nil && r.State == Running && (r.TimedOut || j.mending) {
 		return !j.Retired
 	}
 	r := cmp.Or(j.LastEnded, j.Last)
-	if r == nil || j.Retired {
+	if r == nil || j.Retired || slices.ContainsFunc(j.Skipped, func(s Skipped) bool { return s.has(r.At) }) {
 		return false
 	}
 	awaitsRetry := !j.RetryAt.IsZero() && !r.ByHand
@@ -160,6 +170,8 @@ type jobKeys struct {
 	err       error // error from the first unreadable key
 	recordErr error // like err, but only for records of scheduled times
 
+	ledger        *ledger // as stored; see settledLedger
+	ledgerErr     error
 	specRevision  store.Revision
 	refused       map[string]string
 	listing       *store.Listing // the listing that these keys were decoded from
@@ -269,12 +281,27 @@ func jobsIn(l *store.Listing) map[string]*jobKeys {
 			continue
 		}
 		if found[job] == nil {
-			pause := l.Entry(keyspace.PauseKey(job))
-			found[job] = &jobKeys{name: job, output: map[string]string{}, pause: pause, paused: pause != nil, leading: leadingToken(l, job), listing: l}
+			found[job] = newJobKeys(l, job)
 		}
 		found[job].add(asData(e))
 	}
 	return found
+}
+
+// jobIn decodes the keys of one job in a listing. The job need not exist.
+func jobIn(l *store.Listing, job string) *jobKeys {
+	k, prefixes := newJobKeys(l, job), keysOfJob(job).Prefixes
+	for _, e := range l.Entries {
+		if slices.ContainsFunc(prefixes, func(prefix string) bool { return strings.HasPrefix(e.Key, prefix) }) {
+			k.add(asData(e))
+		}
+	}
+	return k
+}
+
+func newJobKeys(l *store.Listing, job string) *jobKeys {
+	pause := l.Entry(keyspace.PauseKey(job))
+	return &jobKeys{name: job, output: map[string]string{}, pause: pause, paused: pause != nil, leading: leadingToken(l, job), listing: l}
 }
 
 // add decodes one of the job's keys, given without keyspace.DataPrefix. It ignores unknown keys, which newer releases may have written.
@@ -293,6 +320,9 @@ func (k *jobKeys) add(e store.Entry) {
 		k.older = decodeOlder(e.Value)
 	case strings.HasPrefix(e.Key, keyspace.OutputsOf(k.name)):
 		k.output[strings.TrimPrefix(e.Key, keyspace.OutputsOf(k.name))] = string(e.Value)
+	case e.Key == keyspace.JobLedgerKey(k.name):
+		k.ledger, err = decodeLedger(k.listing.Entry(ledgerKey(k.name)))
+		k.ledgerErr = err
 	case e.Key == keyspace.JobSourceKey(k.name):
 		k.origin = decodeOrigin(e.Value)
 	case e.Key == keyspace.JobSpecKey(k.name):
@@ -367,6 +397,7 @@ func (k *jobKeys) job(now time.Time) Job {
 		k.setLateness(&j, s, now)
 		k.setCauses(&j, s)
 	}
+	k.setOwed(&j, now)
 	k.judgeFleet(&j, now)
 	if err != nil {
 		j.Err = &tenure.Error{Op: "read runs of", Election: k.name, Err: err}

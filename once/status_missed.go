@@ -19,6 +19,9 @@ type Missed struct {
 	Job    string      // the job's name, as in Run.Job
 	Times  []time.Time // oldest first; at most the last 50
 	Reason string      // human-readable summary of the times and, if known, the cause
+	// Blocked means that a job with InOrder needs an operator; see Job.Blocked. Times then holds the first 50 outstanding times, which can
+	// still run, and Reason has the commands that unblock the job.
+	Blocked bool
 }
 
 // ClaimMissed returns the missed times of a job that no host has reported yet, and marks them as reported in the store. Each time is
@@ -61,6 +64,8 @@ type claim struct {
 
 	id   string      // written as spec.Reporter, to recognize a commit whose reply was lost
 	sent []time.Time // the missed times claimed by the last commit attempt
+
+	blockID string // like id, for takeBlock
 }
 
 // mark returns the high-water mark that applies to this claim. Times up to it have already been handled.
@@ -86,6 +91,9 @@ func (c *claim) take(ctx context.Context, k *jobKeys, now time.Time) (Missed, er
 	s, unreadable := p.schedule()
 	if moved := k.paused && !keyspace.IsOperatorOrder(k.pause); unreadable != nil || moved || p.Format == 0 {
 		return Missed{}, nil //nolint:nilerr // Job.Err reports it
+	}
+	if j.Blocked != "" && c.reports && (!p.Blocked.Equal(j.Outstanding[0]) || c.blockID != "" && p.Reporter == c.blockID) {
+		return c.takeBlock(ctx, k, j)
 	}
 	reports, mark := c.reports, c.mark(p, now)
 	if k.paused {

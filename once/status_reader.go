@@ -339,7 +339,7 @@ func (k *jobKeys) isSettled(j Job, now time.Time) bool {
 		return r.State == Running || r.State == Lost || r.ByHand || r.isUnfinished() || r.marks.Detached != "" || r.At.After(now)
 	}
 	marked := slices.ContainsFunc([]time.Time{k.spec.Since, k.spec.Trimmed, k.spec.LastMissed, k.spec.lastCarried().Add(maxAllowance)}, now.Before)
-	return j.Due.After(now) && j.Due.Equal(j.Next) && j.LastMissed.IsZero() && !marked && !slices.ContainsFunc(j.Runs, open)
+	return j.Owed == 0 && j.Due.After(now) && j.Due.Equal(j.Next) && j.LastMissed.IsZero() && !marked && !slices.ContainsFunc(j.Runs, open)
 }
 
 // refreshed returns the cached status, updated with the current replicas and pause from k.

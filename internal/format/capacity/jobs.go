@@ -194,7 +194,7 @@ func (t *trimmer) dropRetired(needed func() bool) {
 		}
 		_, o := keyspace.ContentOf(key, store.NoLease)
 		j := t.jobs[o]
-		for _, key := range slices.Concat(j.runs, j.byHand, j.outputs, []string{key, o.HistoryKey(), o.OlderRunsKey(), o.StandbyKey(), o.StopKey()}) {
+		for _, key := range slices.Concat(j.runs, j.byHand, j.outputs, []string{key, o.HistoryKey(), o.OlderRunsKey(), o.StandbyKey(), o.StopKey(), o.LedgerKey()}) {
 			if !t.written[key] {
 				t.set(key, nil)
 			}

@@ -55,6 +55,9 @@ func (o Owner) StandbyKey() string { return o.notes() + jobStandby }
 // StopKey returns the key of an operator's order to stop the job.
 func (o Owner) StopKey() string { return o.notes() + jobStop }
 
+// LedgerKey returns the key of a job's ledger.
+func (o Owner) LedgerKey() string { return o.notes() + jobLedger }
+
 // OutputKey returns the key that holds the output of the run with the given time stamp.
 func (o Owner) OutputKey(stamp string) string { return o.notes() + jobOutputs + stamp }
 

@@ -14,6 +14,7 @@ const (
 	jobSource    = "source"
 	jobStandby   = "standby"
 	jobStop      = "stop"
+	jobLedger    = "ledger"
 	jobHandRuns  = "hand/"
 	jobOutputs   = "output/"
 	jobOlderRuns = jobOutputs + "older"
@@ -40,6 +41,9 @@ func JobStandbyKey(job string) string { return NotesOf(job) + jobStandby }
 // JobStopKey holds an order (a Control) to stop work that is still running after its run gave up leadership, such as background processes.
 // It applies to all runs whose token is at most the order's.
 func JobStopKey(job string) string { return NotesOf(job) + jobStop }
+
+// JobLedgerKey holds the position of a job that runs all its times in order.
+func JobLedgerKey(job string) string { return NotesOf(job) + jobLedger }
 
 // HandRunsOf is the prefix of the records of a job's manual runs. Each key ends with the run's time.
 func HandRunsOf(job string) string { return NotesOf(job) + jobHandRuns }

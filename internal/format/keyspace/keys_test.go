@@ -53,6 +53,7 @@ var keys = []struct {
 	{"data/once-jobs/<job>/spec", data + JobSpecKey("web"), lasting, RoleElection, ContentSpec},
 	{"data/once-jobs/<job>/source", data + JobSourceKey("web"), lasting, RoleElection, ContentSource},
 	{"data/once-jobs/<job>/standby", data + JobStandbyKey("web"), lasting, RoleElection, ContentOther},
+	{"data/once-jobs/<job>/ledger", data + JobLedgerKey("web"), lasting, RoleElection, ContentOther},
 	{"data/once-jobs/<job>/stop", data + JobStopKey("web"), lasting, RoleElection, ContentOther},
 	{"data/once-jobs/<job>/hand/<time>", data + HandRunsOf("web") + stamp, lasting, RoleElection, ContentHandRun},
 	{"data/once-jobs/<job>/output/older", data + OlderRunsKey("web"), lasting, RoleElection, ContentOutput},

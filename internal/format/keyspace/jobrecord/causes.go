@@ -24,6 +24,14 @@ func AgainCommand(job string, at time.Time, scheduler bool) string {
 	return name.Command("tenure once", job, "--again", Stamp(at)) + " -- CMD"
 }
 
+// SkipCommand returns the command that gives up a job's outstanding times, up to and including at.
+func SkipCommand(job string, at time.Time) string {
+	return name.Command("tenure jobs", job, "--skip", Stamp(at))
+}
+
+// MaxBacklog is the highest limit on a job's outstanding times. Each reader of the job counts them.
+const MaxBacklog = 100_000
+
 // LostAdvice tells an operator what to do about a lost run that is not repeated.
 func LostAdvice(job string, at time.Time, scheduler bool) string {
 	return "if its work is not done, run: " + AgainCommand(job, at, scheduler) +

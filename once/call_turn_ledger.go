@@ -1,0 +1,148 @@
+package once
+
+import (
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/tenure-go/tenure/internal/format/keyspace"
+	"github.com/tenure-go/tenure/once/internal/schedule"
+	"github.com/tenure-go/tenure/store"
+)
+
+// A ledger (record_ledger.go) binds every call, even one without InOrder, because a rollout adds the option to one host at a time. Before a
+// run begins, the first matching row applies:
+//
+//	the run is                                                          it
+//	------------------------------------------------------------------  -----------------------------------
+//	of a job whose ledger another version has                           waits
+//	manual                                                              begins, unless it overtakes the head
+//	for a time before the ledger's start                                begins
+//	by a replica without InOrder, and no other replica has it           begins, and deletes the ledger
+//	by Do without InOrder, in place of the head of a standalone ledger  begins, and deletes the ledger
+//	for the head, and is a retry or within the limit                    begins
+//	any other                                                           does not begin
+
+// orderedRun is what the ledger contributes to a run.
+type orderedRun struct {
+	tx       store.Tx  // added to the commit that begins the run
+	waits    bool      // the run cannot begin now
+	previous time.Time // Run.Previous, if the ledger knows it
+	dropped  int       // how many outstanding times become missed, because the run ends the order
+}
+
+// keepOrder follows the table above. It returns an error if the run must not begin.
+func (t *turn) keepOrder(js jobState) (o orderedRun, err error) {
+	key := ledgerKey(t.job)
+	l, err := decodeLedger(js.ledger)
+	switch {
+	case err != nil:
+		return o, err
+	case l == nil && t.owed:
+		return o, errStopped
+	case l == nil:
+		o.waits = slices.ContainsFunc(t.versions, func(v version) bool { return js.listing.Entry(ledgerKey(v.job)) != nil })
+		return o, nil
+	}
+	l = l.settled(func(at time.Time) Record { return t.recordAt(js, at) })
+	head, now := l.head(), t.now()
+	isHead := t.at.Equal(head) && (!t.byHand || t.again)
+	_, owed := l.owed(now)
+	o.tx.If = []store.Cond{unchanged(key, js.ledger)}
+	switch {
+	case t.byHand && !t.again && t.request != "": // the requester has checked the order, and a time that came since must not strand it
+	case t.byHand:
+		err = l.checkOrder(t.job, t.at, !l.Standalone)
+	case !t.at.After(l.Start):
+	case t.at.After(l.Settled) && t.endsOrder(js, l):
+		return t.endOrder(js, l, o), nil
+	case isHead && (js.entry != nil || owed <= l.Limit):
+	case t.owed || t.replicas != nil:
+		err = errStopped
+	default:
+		if err = l.checkOrder(t.job, t.at, !l.Standalone); err == nil {
+			err = fmt.Errorf("%w, and %s is skipped or is not one of them; use the job's schedule and --in-order", ErrOutOfOrder, stamp(t.at))
+		}
+	}
+	if isHead {
+		if l.Begun = head; l.Settled.After(l.Start) {
+			o.previous = l.Settled
+		}
+	}
+	o.tx.Then = []store.Op{store.Put(key, keyspace.Encode(l), store.NoLease)}
+	return o, err
+}
+
+func (t *turn) recordAt(js jobState, at time.Time) Record {
+	r, _ := t.recordOf(entryOf(js.scheduled, keyOf(t.job, at))) // an unreadable record is no success
+	return r
+}
+
+// endsOrder reports whether nobody asks for the order any longer. A call of Do cannot know that, so it never drops an outstanding time.
+func (t *turn) endsOrder(js jobState, l *ledger) bool {
+	switch head := l.head(); {
+	case t.opts.InOrder > 0:
+		return false
+	case t.replicas != nil:
+		return !t.replicas.keepsOrder(t.job)
+	default:
+		return l.Standalone && (!head.Before(t.at) || t.recordAt(js, head).State == "" && isClosest(t.schedule, t.at, head))
+	}
+}
+
+// endOrder deletes the ledger. Readers then compute the missed times from the stored schedule, which needs a list of those before its start.
+func (t *turn) endOrder(js jobState, l *ledger, o orderedRun) orderedRun {
+	o.tx.Then = []store.Op{store.Delete(ledgerKey(t.job))}
+	if t.replicas == nil {
+		return o
+	}
+	before := t.at.Add(-time.Nanosecond)
+	_, o.dropped = l.owed(before)
+	key := keyspace.DataPrefix + keyspace.JobSpecKey(t.job)
+	if p := js.spec; p.Format != 0 && o.dropped > 0 {
+		if p.Since.Before(before) {
+			before = p.Since
+		}
+		p.Missed = last(append(p.Missed, timesBetween(l, l.Settled, before, maxNoted)...), maxNoted)
+		o.tx.If, o.tx.Then = append(o.tx.If, unchanged(key, js.listing.Entry(key))), append(o.tx.Then, store.Put(key, keyspace.Encode(p), store.NoLease))
+	}
+	return o
+}
+
+// previousTime returns Run.Previous. That is the schedule's time before the run's, unless the schedule was not in effect then. In that case
+// it is the last time that the job has had, so that the periods of the two schedules neither overlap nor leave a gap.
+func (t *turn) previousTime(js jobState) (previous time.Time) {
+	s, inEffect := t.schedule, js.spec.Format != 0
+	if s == nil {
+		s, _ = js.spec.schedule() // without a schedule, only the records are left
+	} else {
+		inEffect = inEffect && js.spec.agrees(s, t.opts.Clock())
+	}
+	if s != nil {
+		if at, _, err := schedule.Latest(s, t.at.Add(-time.Nanosecond).In(t.opts.Clock().Location())); err == nil {
+			previous = at.UTC()
+		}
+	}
+	if inEffect && !previous.Before(js.spec.Since) && !previous.IsZero() {
+		return previous
+	}
+	var known time.Time
+	for _, at := range js.spec.Missed {
+		if at.Before(t.at) {
+			known = later(known, at)
+		}
+	}
+	for _, e := range js.scheduled {
+		if at := timeOf(e); at.After(known) && at.Before(t.at) {
+			r, err := decode(t.job, e)
+			backfilled := t.byHand && r.ByHand && s != nil && hasTime(s, at) // a backfill may leave out times
+			if err == nil && !backfilled && r.marks.CoveredBy != t.job {
+				known = at
+			}
+		}
+	}
+	if known.IsZero() {
+		return previous
+	}
+	return known
+}
