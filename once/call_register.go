@@ -80,8 +80,12 @@ func (c *call) nextSpec(ctx context.Context, now time.Time, known *store.Entry) 
 		return nil, nil, nil
 	case unreadable != nil:
 	case !old.agrees(s, now):
-		disagreement = fmt.Errorf("this host has %v, but host %q has recorded %v; while hosts disagree, the job runs at the earlier of two "+
-			"neighboring times; if you have just changed the schedule on all hosts, ignore this warning", p, old.Host, old)
+		runs := "at the earlier of two neighboring times"
+		if c.opts.InOrder > 0 {
+			runs = "by only one of the schedules"
+		}
+		disagreement = fmt.Errorf("this host has %v, but host %q has recorded %v; while hosts disagree, the job runs %s; if you have just "+
+			"changed the schedule on all hosts, ignore this warning", p, old.Host, old, runs)
 		p.Was, p.Contested = old.plan(), old.contests(p.plan(), host)
 		if err = c.carryOver(ctx, &p, now); err != nil {
 			return nil, disagreement, err

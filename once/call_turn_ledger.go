@@ -28,7 +28,7 @@ type orderedRun struct {
 	tx       store.Tx  // added to the commit that begins the run
 	waits    bool      // the run cannot begin now
 	previous time.Time // Run.Previous, if the ledger knows it
-	dropped  int       // how many outstanding times become missed, because the run ends the order
+	dropped  time.Time // if the run ends the order, the first of the outstanding times that become missed
 }
 
 // keepOrder follows the table above. It returns an error if the run must not begin.
@@ -97,13 +97,15 @@ func (t *turn) endOrder(js jobState, l *ledger, o orderedRun) orderedRun {
 		return o
 	}
 	before := t.at.Add(-time.Nanosecond)
-	_, o.dropped = l.owed(before)
+	if head := l.head(); head.Before(t.at) {
+		o.dropped = head
+	}
 	key := keyspace.DataPrefix + keyspace.JobSpecKey(t.job)
-	if p := js.spec; p.Format != 0 && o.dropped > 0 {
+	if p := js.spec; p.Format != 0 {
 		if p.Since.Before(before) {
 			before = p.Since
 		}
-		p.Missed = last(append(p.Missed, timesBetween(l, l.Settled, before, maxNoted)...), maxNoted)
+		p.Missed = last(append(slices.DeleteFunc(p.Missed, l.Start.Before), timesBetween(l, l.Settled, before, maxNoted)...), maxNoted)
 		o.tx.If, o.tx.Then = append(o.tx.If, unchanged(key, js.listing.Entry(key))), append(o.tx.Then, store.Put(key, keyspace.Encode(p), store.NoLease))
 	}
 	return o

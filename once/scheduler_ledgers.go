@@ -195,7 +195,7 @@ func (r *replica) keepsOrder(job string) bool {
 }
 
 // orderEnded implements replicas.
-func (r *replica) orderEnded(job string, at time.Time, dropped int) {
-	r.warn(job, fmt.Errorf("no replica asks for the job's times in order any longer, so its %d outstanding times before %s count as missed", dropped, stamp(at)))
+func (r *replica) orderEnded(job string, from, at time.Time) {
+	r.warn(job, fmt.Errorf("no replica asks for the job's times in order any longer, so the outstanding times from %s to before %s will not run", stamp(from), stamp(at)))
 	r.suspect(job, possibleMiss{at: at})
 }
