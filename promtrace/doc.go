@@ -75,6 +75,9 @@
 //	tenure_job_diverged                        gauge  1 if they have differed for more than an hour
 //	tenure_job_failed                          gauge  1 if the last finished run failed or was lost
 //	tenure_job_late                            gauge  1 if a scheduled time has passed without a run
+//	tenure_job_outstanding_times               gauge  once.Job.Owed; this and the next exist only for jobs that run in order
+//	tenure_job_blocked                         gauge  1 if the job runs nothing until an operator repeats or skips a time
+//	tenure_job_unblock_info                    gauge  1, with the commands for that as labels again and skip; absent unless blocked
 //	tenure_job_running                         gauge  1 while the job runs
 //	tenure_job_retrying                        gauge  1 while a retry is pending or running
 //	tenure_job_paused                          gauge  1 while the job is paused

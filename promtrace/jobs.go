@@ -34,6 +34,10 @@ var (
 	jobDiffers    = jobDesc("tenure_job_replicas_differ", "1 while the replicas have different versions of the job, even during a rollout.")
 	jobDiverged   = jobDesc("tenure_job_diverged", "1 if the replicas have differed for more than an hour.")
 
+	jobOutstanding = jobDesc("tenure_job_outstanding_times", "Scheduled times that a job in order has yet to finish, counted up to its limit plus 1.")
+	jobBlocked     = jobDesc("tenure_job_blocked", "1 if a job in order runs nothing until an operator repeats or skips a time.")
+	jobUnblock     = jobDesc("tenure_job_unblock_info", "1 for a blocked job, with the commands that unblock it.", "again", "skip")
+
 	jobNext     = jobDesc("tenure_job_next_run_timestamp_seconds", "The next scheduled time.")
 	jobSuccess  = jobDesc("tenure_job_last_success_timestamp_seconds", "When the last successful run ended.")
 	jobMissed   = jobDesc("tenure_job_last_missed_timestamp_seconds", "The latest scheduled time without a run; absent while the job is paused.")
@@ -45,6 +49,7 @@ var (
 	jobDescs = []*prometheus.Desc{
 		jobInfo, jobFailed, jobLate, jobRunning, jobPaused, jobSource, jobLabel, jobReplicas, jobRetrying, jobTries, jobSkipped,
 		jobNext, jobSuccess, jobMissed, jobBegan, jobState, jobDuration, jobExitCode, jobWait, jobUnattended, jobDiffers, jobDiverged,
+		jobOutstanding, jobBlocked, jobUnblock,
 	}
 )
 
@@ -89,6 +94,13 @@ func jobMetrics(e snapshot.Entry) []prometheus.Metric {
 		add(jobUnattended, number(j.Unattended))
 		add(jobDiffers, number(j.Difference != ""))
 		add(jobDiverged, number(j.Diverged))
+	}
+	if j.InOrder > 0 {
+		add(jobOutstanding, float64(j.Owed))
+		add(jobBlocked, number(j.Blocked != ""))
+	}
+	if again, skip := j.Unblock(); skip != "" {
+		add(jobUnblock, 1, label(again), label(skip))
 	}
 	addTime(jobNext, j.Next)
 	addTime(jobSuccess, j.LastSuccess)

@@ -61,6 +61,43 @@ func TestAJobSucceedsFailsAndIsLate(t *testing.T) {
 	})
 }
 
+func TestBlockedJobMetrics(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		st := memstore.New()
+		defer st.Close()
+		reg, hourly := registryOf(st), once.Every(time.Hour)
+		do(t, st, "plain", hourly, func() error { return nil })
+		expect(t, reg, `
+			!tenure_job_outstanding_times
+			!tenure_job_blocked`)
+
+		failure := errors.New("no database")
+		_, err := once.Do(t.Context(), st, "n", hourly, func(context.Context, once.Run) error { return failure }, once.Options{InOrder: 5})
+		if !errors.Is(err, failure) {
+			t.Fatalf("Do = %v, want %v", err, failure)
+		}
+		pass(150 * time.Minute)
+		j, err := once.ReadJob(t.Context(), st, "n")
+		testenv.Check(t, err)
+		again, skip := j.Unblock()
+		expect(t, reg, fmt.Sprintf(`
+			tenure_job_outstanding_times{job_name="n"} 3
+			tenure_job_blocked{job_name="n"} 1
+			tenure_job_unblock_info{again=%q,job_name="n",skip=%q} 1`, again, skip))
+
+		// Nobody works on the remaining times, so the job must not look healthy.
+		_, err = once.Skip(t.Context(), st, "n", j.Outstanding[0], "sent manually")
+		testenv.Check(t, err)
+		pass(10 * time.Minute)
+		expect(t, reg, `
+			tenure_job_outstanding_times{job_name="n"} 2
+			tenure_job_blocked{job_name="n"} 0
+			tenure_job_late{job_name="n"} 1
+			!tenure_job_unblock_info`)
+	})
+}
+
 func TestTheLabelOfAJobIsAMetric(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {

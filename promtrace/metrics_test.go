@@ -20,6 +20,7 @@ import (
 
 	"github.com/tenure-go/tenure"
 	"github.com/tenure-go/tenure/internal/testenv"
+	"github.com/tenure-go/tenure/once"
 	"github.com/tenure-go/tenure/promtrace"
 	"github.com/tenure-go/tenure/shard"
 	"github.com/tenure-go/tenure/store/faultstore"
@@ -309,6 +310,10 @@ func full(t *testing.T) *prometheus.Registry {
 	t.Helper()
 	reg := prometheus.NewRegistry()
 	st := troubled(t)
+	fail := func(context.Context, once.Run) error { return errors.New("blocks the job") }
+	if r, err := once.Do(t.Context(), st, "blocked", once.Every(10000*time.Hour), fail, once.Options{InOrder: 5}); r.State != once.Failed {
+		t.Fatalf("the run is %q: %v", r.State, err)
+	}
 	hold(t, st, tenure.Options{ID: "a"}, "orders", shard.Options{Count: 2}, 2)
 	reg.MustRegister(promtrace.Jobs(st), promtrace.Outages(st), promtrace.Shards(st))
 	metrics := newMetrics(t, reg, "a", promtrace.Options{Elections: []string{"n"}})
@@ -369,7 +374,7 @@ func TestDocumentedConfiguration(t *testing.T) {
 	t.Parallel()
 	testenv.Program(t, "promtool", "prometheus")
 	out, err := exec.CommandContext(t.Context(), "promtool", "check", "config", "prometheus.yml").CombinedOutput()
-	if err != nil || !strings.Contains(string(out), "24 rules found") {
+	if err != nil || !strings.Contains(string(out), "25 rules found") {
 		t.Errorf("%v\n%s", err, out)
 	}
 	if out, err := exec.CommandContext(t.Context(), "promtool", "test", "rules", filepath.Join("testdata", "alerts.yml")).CombinedOutput(); err != nil {

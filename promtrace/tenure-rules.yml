@@ -39,7 +39,7 @@ groups:
           summary: "{{ $labels.election }} has lost all its members"
       - alert: ElectionFailing
         # A short series of failures is forgotten before this fires.
-        # The second part keeps the alert while its reader is down or cannot read the store, as in a restart. ShardFailing and JobFailed have one too.
+        # The second part keeps the alert while its reader is down or cannot read the store, as in a restart. ShardFailing, JobFailed and JobBlocked have one too.
         expr: >
           max by (election) (tenure_election_failing) == 1
           or max by (election) (max_over_time(tenure_election_failing[5m]) unless on (instance) tenure_store_readable{records="elections"} == 1)
@@ -98,6 +98,20 @@ groups:
           summary: >-
             {{ $labels.job_name }} has failed
             {{- with printf "tenure_job_label_info{job_name=%q}" $labels.job_name | query }} ({{ first . | label "label" }}){{ end }}
+      - alert: JobBlocked
+        # Only for jobs that run in order. The commands are looked up, so that a change in them does not start a new alert.
+        expr: >
+          max by (job_name) (tenure_job_blocked) == 1
+          or max by (job_name) (max_over_time(tenure_job_blocked[5m]) unless on (instance) tenure_store_readable{records="jobs"} == 1)
+          and on (job_name) ALERTS{alertname="JobBlocked",alertstate="firing"} unless on (job_name) tenure_job_blocked
+        for: 1m
+        annotations:
+          summary: >-
+            {{ $labels.job_name }} is blocked
+            {{- with printf "tenure_job_label_info{job_name=%q}" $labels.job_name | query }} ({{ first . | label "label" }}){{ end }}
+            {{- with printf "tenure_job_unblock_info{job_name=%q}" $labels.job_name | query }};
+            {{ with first . | label "again" }}repeat its run with `{{ . }}`{{ else }}raise its limit{{ end }},
+            or give up with `{{ first . | label "skip" }}`{{ end }}
       - alert: JobHasNotRun
         expr: max by (job_name) (tenure_job_late) == 1
         for: 1m
@@ -131,7 +145,7 @@ groups:
             {{ $labels.job_name }} differs between its replicas
             {{- with printf "tenure_job_label_info{job_name=%q}" $labels.job_name | query }} ({{ first . | label "label" }}){{ end }}
       - alert: JobsUnknown
-        # No process reads the jobs, so the five alerts above cannot fire. Leave it out if you have no jobs.
+        # No process reads the jobs, so the six alerts above cannot fire. Leave it out if you have no jobs.
         expr: absent(tenure_store_readable{records="jobs"})
         for: 5m
         annotations:

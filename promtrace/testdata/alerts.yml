@@ -181,6 +181,36 @@ tests:
         exp_alerts:
           - exp_labels: {job_name: shop/manage.py-2}
             exp_annotations: {summary: shop/manage.py-2 has missed a scheduled time (manage.py send_invoices)}
+  - name: a blocked job fires with its commands until it is unblocked
+    interval: 1m
+    input_series:
+      - {series: 'tenure_job_blocked{job_name="invoices",instance="a"}', values: 0 1 1 1 0}
+      - {series: 'tenure_job_blocked{job_name="invoices",instance="b"}', values: 0 1 1 1 0}
+      - {series: 'tenure_job_unblock_info{job_name="invoices",again="tenure AGAIN",skip="tenure SKIP"}', values: _ 1 1 1 stale}
+      - {series: 'tenure_job_blocked{job_name="over",instance="a"}', values: 0 1 1 1 0}
+      - {series: 'tenure_job_label_info{job_name="over",label="rake bill"}', values: 1x4}
+      - {series: 'tenure_job_unblock_info{job_name="over",skip="tenure SKIP"}', values: _ 1 1 1 stale}
+    alert_rule_test:
+      - {alertname: JobBlocked, eval_time: 1m}
+      - alertname: JobBlocked
+        eval_time: 2m
+        exp_alerts:
+          - exp_labels: {job_name: invoices}
+            exp_annotations: {summary: "invoices is blocked; repeat its run with `tenure AGAIN`, or give up with `tenure SKIP`"}
+          - exp_labels: {job_name: over}
+            exp_annotations: {summary: "over is blocked (rake bill); raise its limit, or give up with `tenure SKIP`"}
+      - {alertname: JobBlocked, eval_time: 4m}
+  - name: a blocked job keeps firing while its reader restarts
+    interval: 1m
+    input_series:
+      - {series: 'tenure_job_blocked{job_name="invoices",instance="a"}', values: 1 1 1 stale _ 0}
+      - {series: 'tenure_store_readable{records="jobs",instance="a"}', values: 1 1 1 stale _ 1}
+    alert_rule_test:
+      - alertname: JobBlocked
+        eval_time: 4m
+        exp_alerts:
+          - {exp_labels: {job_name: invoices}, exp_annotations: {summary: invoices is blocked}}
+      - {alertname: JobBlocked, eval_time: 5m}
   - name: a job that stays late fires
     interval: 1m
     input_series:

@@ -114,6 +114,48 @@ func TestPausedOrDrainedJobHasNoNextRun(t *testing.T) {
 	expectNoNextRun()
 }
 
+// A job can be blocked by its limit alone, while its last run is a success.
+func TestBlockedJobShowsHowToUnblockIt(t *testing.T) {
+	t.Parallel()
+	w := newWorld(t)
+	st := w.open()
+	const day, reason = 24 * time.Hour, "<b>sent</b> manually"
+	daily, err := once.Parse(dailyLater(), time.UTC)
+	testenv.Check(t, err)
+	first := daily.Next(time.Now().Add(-6 * day))
+	inPast(t, st, func(t *testing.T, past store.Store) {
+		time.Sleep(time.Until(first)) // of virtual time
+		_, err := once.Do(t.Context(), past, "over", daily, func(context.Context, once.Run) error { return nil }, once.Options{InOrder: 2})
+		testenv.Check(t, err)
+		for i := range 2 {
+			work := func(context.Context, once.Run) error { return errors.New("no database") }
+			if r, err := once.Do(t.Context(), past, "<i>bill", daily, work, once.Options{InOrder: 100}); r.State != once.Failed {
+				t.Fatalf("the run is %q: %v", r.State, err)
+			}
+			time.Sleep(day) // of virtual time
+			if i == 0 {
+				_, err := once.Skip(t.Context(), past, "<i>bill", first, reason)
+				testenv.Check(t, err)
+			}
+		}
+	})
+	page := open(t, w.ui("127.0.0.1:0").url, screen(1280, 800, "light"))
+	page.awaitText("#summary", "2 jobs, 2 blocked, 1 failed")
+	linkExpect(page, "two problems in the title, and nothing green", "document.title.startsWith('(2)') && !document.querySelector('#jobs .good')")
+	for name, texts := range map[string][]string{
+		"<i>bill": {"5 outstanding times", "Repeat the run", reason},
+		"over":    {"more than 2 outstanding times", "Raise the limit"},
+	} {
+		j, err := once.ReadJob(t.Context(), st, name)
+		testenv.Check(t, err)
+		again, skip := j.Unblock()
+		linkRun(page, fmt.Sprintf("location.hash = new URLSearchParams({job: %q})", name))
+		for _, text := range append(texts, j.Blocked, again, skip) {
+			page.awaitText("#jobs", text)
+		}
+	}
+}
+
 func TestSelectionSurvivesNextRun(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)

@@ -41,14 +41,22 @@ type job struct {
 func ran(t *testing.T, st store.Store, jobs ...job) {
 	t.Helper()
 	now := time.Now().Round(0)
-	var records []store.Op
-	synctest.Test(t, func(t *testing.T) {
-		past := memstore.New()
-		defer past.Close()
+	inPast(t, st, func(t *testing.T, past store.Store) {
 		for _, j := range jobs {
 			go j.run(t, past, now)
 		}
 		time.Sleep(time.Until(now) + 2*time.Hour) // of virtual time
+	})
+}
+
+// inPast calls f with an empty store in virtual time, which begins in 2000, and then copies that store's data into st.
+func inPast(t *testing.T, st store.Store, f func(t *testing.T, past store.Store)) {
+	t.Helper()
+	var records []store.Op
+	synctest.Test(t, func(t *testing.T) {
+		past := memstore.New()
+		defer past.Close()
+		f(t, past)
 		l, err := past.List(t.Context(), store.Prefix(keyspace.DataPrefix))
 		if err != nil {
 			t.Fatal(err)

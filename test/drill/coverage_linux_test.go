@@ -13,6 +13,7 @@ const needsServers = `it is about "tenure serve", which is not a store of the dr
 
 // withoutIncident has the reason for each alert that the drill does not raise. Only promtool tests their rules.
 var withoutIncident = map[string]string{
+	"JobBlocked":               "no job of the drill runs in order",
 	"JobReplicasDiverged":      "the replicas must differ for an hour",
 	"ServerLost":               needsServers,
 	"ServersWithoutMajority":   needsServers,

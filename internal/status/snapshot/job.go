@@ -87,6 +87,41 @@ type JobJSON struct {
 	Unattended bool     `json:"unattended,omitempty"`
 	Difference string   `json:"difference,omitempty"`
 	Diverged   bool     `json:"diverged,omitempty"`
+
+	OrderJSON
+}
+
+// OrderJSON describes the backlog of a job that runs its scheduled times in order. It is empty for any other job.
+type OrderJSON struct {
+	Limit       int           `json:"in_order,omitempty"`
+	Owed        int           `json:"owed,omitempty"`        // the number of outstanding times, counted up to Limit+1
+	Outstanding []time.Time   `json:"outstanding,omitempty"` // the oldest of them
+	Blocked     string        `json:"blocked,omitempty"`     // why the job needs an operator
+	Unblock     UnblockJSON   `json:"unblock,omitzero"`
+	Skipped     []SkippedJSON `json:"skipped,omitempty"`
+}
+
+// UnblockJSON holds the shell commands that unblock a job. Again is empty if repeating a run would not help.
+type UnblockJSON struct {
+	Again string `json:"again,omitempty"`
+	Skip  string `json:"skip"`
+}
+
+// SkippedJSON is the JSON form of the scheduled times that an operator gave up with one command.
+type SkippedJSON struct {
+	From   time.Time `json:"from"`
+	To     time.Time `json:"to"`
+	Reason string    `json:"reason,omitempty"`
+}
+
+// NewOrderJSON returns the JSON form of a job's backlog.
+func NewOrderJSON(j once.Job) OrderJSON {
+	out := OrderJSON{Limit: j.InOrder, Owed: j.Owed, Outstanding: j.Outstanding, Blocked: j.Blocked}
+	out.Unblock.Again, out.Unblock.Skip = j.Unblock()
+	for _, s := range j.Skipped {
+		out.Skipped = append(out.Skipped, SkippedJSON{From: s.From, To: s.To, Reason: s.Reason})
+	}
+	return out
 }
 
 // RunJSON is the JSON form of a run.
@@ -169,6 +204,7 @@ func (e *Entry) JobJSON() *JobJSON {
 		LastSuccess: j.LastSuccess, Due: j.Due, Next: j.Next, RetryAt: j.RetryAt, LastMissed: j.LastMissed, Refused: j.Refused,
 		Crontab: j.Source.Scope, File: j.Source.File, Line: j.Source.Line, Command: j.Source.Command, Label: j.Source.Label,
 		Unstopped: e.Unstopped, Wait: e.Wait, Stopping: j.Stopping, Unattended: j.Unattended, Difference: j.Difference, Diverged: j.Diverged,
+		OrderJSON: NewOrderJSON(j),
 	}
 	if NeedsReplicas(j) {
 		out.Replicas = append([]string{}, j.Replicas...)

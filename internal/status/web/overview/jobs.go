@@ -19,7 +19,7 @@ type Job struct {
 	Due         time.Time `json:"due,omitzero"`     // if late, the first scheduled time that had no run
 	HeldBy      string    `json:"heldBy,omitempty"` // if late, the member that holds the job but is not running it
 	Paused      *Order    `json:"paused,omitempty"`
-	Next        time.Time `json:"next,omitzero"` // zero while a pause or drains keep the job from running
+	Next        time.Time `json:"next,omitzero"` // zero while a pause, a block or drains keep the job from running
 	LastSuccess time.Time `json:"lastSuccess,omitzero"`
 	Last        *Run      `json:"last,omitempty"` // without Output and Earlier
 	Runs        []Run     `json:"runs,omitempty"` // includes missed times; newest first
@@ -49,10 +49,12 @@ type Job struct {
 	Diverged   bool     `json:"diverged,omitempty"`
 
 	Lost bool `json:"lost,omitempty"` // the most recent finished run was lost
+
+	snapshot.OrderJSON
 }
 
-// renderJobs returns the jobs in the page's order. Failed jobs come first, followed by those that are late, have no scheduler, or differ
-// between schedulers. Then come jobs with minor problems, healthy jobs, and finally retired jobs. The sort is stable.
+// renderJobs returns the jobs in the page's order. Failed and blocked jobs come first, followed by those that are late, have no scheduler,
+// or differ between schedulers. Then come jobs with minor problems, healthy jobs, and finally retired jobs. The sort is stable.
 func renderJobs(jobs []snapshot.Entry) []Job {
 	all := make([]Job, 0, len(jobs))
 	for _, e := range jobs {
@@ -60,7 +62,8 @@ func renderJobs(jobs []snapshot.Entry) []Job {
 	}
 	rank := func(j Job) int {
 		deserted := j.Replicas != nil && len(j.Replicas) == 0
-		return slices.Index([]bool{j.Failed, j.Late || j.Unattended || j.Diverged, j.Retrying || deserted || len(j.Refused) > 0, !j.Retired, true}, true)
+		broken := j.Failed || j.Blocked != ""
+		return slices.Index([]bool{broken, j.Late || j.Unattended || j.Diverged, j.Retrying || deserted || len(j.Refused) > 0, !j.Retired, true}, true)
 	}
 	slices.SortStableFunc(all, func(a, b Job) int { return cmp.Compare(rank(a), rank(b)) })
 	return all
@@ -75,6 +78,7 @@ func renderJob(e snapshot.Entry, runs int) Job {
 		out.Replicas = append([]string{}, j.Replicas...)
 	}
 	out.Refused, out.Stopping, out.Unattended, out.Difference, out.Diverged = j.Refused, j.Stopping, j.Unattended, j.Difference, j.Diverged
+	out.OrderJSON = snapshot.NewOrderJSON(j)
 	out.Lost = j.LastEnded != nil && j.LastEnded.State == once.Lost
 	if snapshot.MissedWithin(j, snapshot.RecentMiss) && !j.Late {
 		out.Missed, out.MissedCause = j.LastMissed, j.WhyMissed(j.LastMissed)
@@ -107,6 +111,9 @@ func renderJob(e snapshot.Entry, runs int) Job {
 	}
 	if out.Paused != nil || len(out.Drained) > 0 && len(out.Drained) == len(out.Replicas) {
 		out.Next, out.RetryAt = time.Time{}, time.Time{}
+	}
+	if j.Blocked != "" {
+		out.Next = time.Time{}
 	}
 	if j.Err != nil {
 		out.Trouble = troubleText(j.Err)

@@ -6,7 +6,7 @@
 const pause = 1000; // between two requests, in ms; after failures it doubles, up to longPause
 const longPause = 15000;
 const patience = 8000; // with one request, and with the age of the last answer
-const fewCards = 4; // so many elections, or failed jobs, are open from the start
+const fewCards = 4; // so many elections, or failed and blocked jobs, are open from the start
 const fewLines = 10; // so many drains, and so much work that has not stopped, get a line
 const fewJobs = 20; // so many are shown from the start, and five times as many after each click
 
@@ -402,11 +402,12 @@ function show() {
   const found = all.filter((j) => !j.retired || withRetired || selected || $("search").value.trim());
   // A selection only hides the other jobs' cards, so that Back finds them open or closed as they were.
   const listed = selected ? jobs.filter((j) => found.includes(j) || lists.jobs.cards.has(j.name)) : found.slice(0, jobLimit);
-  const fewFailed = jobs.filter((j) => j.failed).length <= fewCards;
+  const broken = (j) => j.failed || Boolean(j.blocked);
+  const fewBroken = jobs.filter(broken).length <= fewCards;
   const news = [
     ...lists.outages.show(elections.filter((e) => e.outage), () => false),
     ...lists.groups.show(groups, (g) => total <= fewCards || g.troubles && groups.filter((g) => g.troubles).length <= fewCards),
-    ...lists.jobs.show(listed, (j) => j.failed && fewFailed),
+    ...lists.jobs.show(listed, (j) => broken(j) && fewBroken),
     ...lists.elections.show(elections.filter((e) => !e.outage), () => total <= fewCards),
   ];
   if (news.length) $("news").textContent = news.length > 3 ? `${news.length} elections, groups or jobs have changed.` : news.join(" ");

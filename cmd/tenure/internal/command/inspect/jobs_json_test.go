@@ -1,7 +1,10 @@
 package inspect
 
 import (
+	"context"
 	"encoding/json"
+	"errors"
+	"fmt"
 	"net/http"
 	"net/http/httptest"
 	"strings"
@@ -12,12 +15,47 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/tenure-go/tenure/cmd/tenure/internal/cli"
+	"github.com/tenure-go/tenure/internal/election/failover"
 	"github.com/tenure-go/tenure/internal/format/unstopped"
 	"github.com/tenure-go/tenure/internal/status/web"
 	"github.com/tenure-go/tenure/internal/suites/failovertest"
 	"github.com/tenure-go/tenure/internal/testenv"
+	"github.com/tenure-go/tenure/once"
+	"github.com/tenure-go/tenure/store/memstore"
 	"github.com/tenure-go/tenure/store/regstore"
 )
+
+func TestJSONOfBlockedJob(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		st := memstore.New()
+		defer st.Close()
+		fail := func() {
+			work := func(context.Context, once.Run) error { return errors.New("no database") }
+			if r, err := once.Do(t.Context(), st, "bill", once.Every(time.Hour), work, once.Options{InOrder: 5}); r.State != once.Failed {
+				t.Fatalf("the run is %q: %v", r.State, err)
+			}
+			time.Sleep(time.Hour) // of virtual time
+		}
+		start := time.Now()
+		fail()
+		_, err := once.Skip(t.Context(), st, "bill", start, "sent manually")
+		testenv.Check(t, err)
+		fail()
+
+		j, err := once.ReadJob(t.Context(), st, "bill")
+		testenv.Check(t, err)
+		var out strings.Builder
+		testenv.Check(t, printJobsJSON(&out, []once.Job{j}, nil, failover.Survey{}, false))
+		again, skip := j.Unblock()
+		want := fmt.Sprintf(`"in_order":5,"owed":2,"outstanding":["2000-01-01T01:00:00Z","2000-01-01T02:00:00Z"],"blocked":%q,`+
+			`"unblock":{"again":%q,"skip":%q},"skipped":[{"from":"2000-01-01T00:00:00Z","to":"2000-01-01T00:00:00Z","reason":"sent manually"}]`,
+			j.Blocked, again, skip)
+		if !strings.Contains(out.String(), want) {
+			t.Errorf("got\n%swant it to contain\n%s", &out, want)
+		}
+	})
+}
 
 func TestTheRouteAndTheCommandsShowTheSameJobs(t *testing.T) {
 	t.Parallel()
