@@ -29,6 +29,8 @@ export interface ShardTerm extends Term {
 export interface JobTerm extends Term {
   /** The scheduled time. */
   readonly at: Date;
+  /** The scheduled time before at, even across a change of the schedule. Undefined if it is unknown. */
+  readonly previous: Date | undefined;
   /** The attempt number, starting at 1. */
   readonly attempt: number;
   /** Ends the term. A job that returns unfinished calls this first, so that another process reruns it. */
@@ -107,6 +109,12 @@ export interface OnceOptions extends Omit<Options, "id" | "endpoint"> {
   maxRuntimeMs?: number | undefined;
   /** How long to wait for the job to start on any host. Default and maximum: until the next scheduled time. */
   waitTimeoutMs?: number | undefined;
+  /**
+   * Calls work for each outstanding scheduled time, oldest first, and resolves with the result of the last one. A number limits how many
+   * times may be outstanding; true means 1000. A failed or lost run blocks the job, and so does exceeding the limit. Calls then reject
+   * with the code "out_of_order", and the message has the commands that unblock the job.
+   */
+  inOrder?: boolean | number | undefined;
 }
 
 /** The result of a job for one scheduled time. */
@@ -156,7 +164,7 @@ export interface ShardOptions extends Options {
 /** An error from the agent, or from the connection to it. */
 export class TenureError extends Error {
   constructor(code: string, message: string, options?: { cause?: unknown });
-  /** The agent's code, such as "invalid", or one of the client's: "install", "unreachable", "protocol", "taken". */
+  /** The agent's code, such as "invalid" or "out_of_order", or one of the client's: "install", "unreachable", "protocol", "taken". */
   readonly code: string;
   /** The current leader, if the code is "taken". Undefined if nobody may lead, for example during a pause. */
   readonly leader?: Leader;

@@ -113,7 +113,12 @@ async function once(job, schedule, work, options = {}) {
   if (typeof schedule !== "string" && !Number.isSafeInteger(schedule)) {
     throw new TypeError('tenure: the schedule must be a cron expression such as "0 3 * * *", or a whole number of milliseconds');
   }
-  const call = new Call("once", job, work, options, ["timeZone", "host", "retry", "retries", "retryDelayMs", "maxRuntimeMs", "waitTimeoutMs"]);
+  const names = ["timeZone", "host", "retry", "retries", "retryDelayMs", "maxRuntimeMs", "waitTimeoutMs", "inOrder"];
+  const call = new Call("once", job, work, options, names);
+  const inOrder = options.inOrder ?? false;
+  if (typeof inOrder !== "boolean" && !(Number.isInteger(inOrder) && inOrder > 0)) {
+    throw new TypeError("tenure: inOrder must be true, false, or a positive integer that limits the outstanding times");
+  }
   if (typeof schedule === "number" && schedule % 1000 !== 0) {
     call.warnOnce(warning("option", `the period of "${job}" is ${schedule} milliseconds; for ${schedule} seconds, pass ${schedule * 1000}`));
   }
@@ -128,6 +133,7 @@ async function once(job, schedule, work, options = {}) {
     retry_delay_ms: options.retryDelayMs,
     max_runtime_ms: options.maxRuntimeMs,
     wait_timeout_ms: options.waitTimeoutMs,
+    in_order: inOrder || undefined,
   };
   /** @type {{value?: unknown, error?: unknown}} the outcome of this call's last run */
   let last = {};

@@ -12,7 +12,7 @@ const POSITIVE = ["ttlMs", "heartbeatMs", "peerTimeoutMs", "retryDelayMs", "maxR
 const FINITE = [...POSITIVE, "priority", "retries"];
 
 /**
- * Yields a warning for each option that the call ignores. It throws if timeZone is misspelled.
+ * Yields a warning for each option that the call ignores. It throws if timeZone or inOrder is misspelled.
  *
  * @param {string} kind the name of the public function, such as "lead"
  * @param {string} name the name of the election, group or job
@@ -25,6 +25,9 @@ function* ignored(kind, name, options, names) {
   for (const [option, value] of Object.entries(options)) {
     if (kind === "once" && option !== "timeZone" && /^(time_?zone|tz|utcOffset)$/i.test(option)) {
       throw new TypeError(`tenure: once() has no option "${option}", so the job would run in the wrong zone; use timeZone`);
+    }
+    if (kind === "once" && option !== "inOrder" && /^in[_-]?order$/i.test(option)) {
+      throw new TypeError(`tenure: once() has no option "${option}", so the job could drop scheduled times; use inOrder`);
     }
     if (!known.includes(option)) {
       const message = `${ignores} the unknown option "${option}"; the options are ${known.join(", ")}`;

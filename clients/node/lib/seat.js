@@ -52,7 +52,7 @@ class Seat {
    * @param {Record<string, any>} elected
    * @param {(seat: Seat) => void} [confirm] set only for a patient job; asks the agent to extend a deadline that has passed
    */
-  constructor({ token, shard, index, count, epoch = 0, at, attempt = 1, stop_ms: stopMs, hung_ms: hungMs }, confirm) {
+  constructor({ token, shard, index, count, epoch = 0, at, previous, attempt = 1, stop_ms: stopMs, hung_ms: hungMs }, confirm) {
     this.confirm = confirm;
     /** @type {number | undefined} how long the work has to return after a loss; undefined if the agent does not say */
     this.stopMs = Number.isFinite(stopMs) ? stopMs : undefined;
@@ -77,7 +77,7 @@ class Seat {
       Object.freeze({
         token,
         ...(shard === undefined ? {} : { shard, index, count, epoch }),
-        ...(at === undefined ? {} : { at: new Date(at), attempt, giveUp }),
+        ...(at === undefined ? {} : { at: new Date(at), previous: previous && new Date(previous), attempt, giveUp }),
         get signal() {
           return subscribe();
         },

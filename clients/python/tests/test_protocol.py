@@ -33,6 +33,13 @@ class SessionTest(unittest.TestCase):
         assert term
         return session, term
 
+    def test_an_agent_that_would_ignore_in_order_gets_no_request(self) -> None:
+        session = Session(BaseTerm, {"op": "once", "in_order": True})
+        session.feed(HELLO)
+        session.bye()
+        self.assertIn("too old for in_order", str(session.failure))
+        self.assertEqual(session.output, b"")
+
     def test_either_clock_ends_the_term_without_a_tick(self) -> None:
         for late in (9, 2), (2, 9):
             _, term = self.leading()

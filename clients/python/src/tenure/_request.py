@@ -81,6 +81,8 @@ class OnceOptions(_AgentOptions, total=False):
     """A run's time limit in seconds. When it is reached, the term ends and the run fails."""
     wait_timeout: float
     """Seconds to wait for the job to start on any host, at most until its next scheduled time."""
+    in_order: bool | int
+    """Run each outstanding time, oldest first. A number limits those times; True means 1000."""
 
 
 class Request:
@@ -96,6 +98,10 @@ class Request:
         times = {"ttl", "heartbeat", "peer_timeout", "retry_delay", "max_runtime", "wait_timeout"}
         for key in given.keys() & times:
             given[f"{key}_ms"] = _milliseconds(key, given.pop(key))
+        if given.get("in_order") is False:
+            del given["in_order"]
+        elif not isinstance(limit := given.get("in_order", True), int):
+            raise TypeError(f"in_order is {limit!r}; it must be True, False or a whole number")
         for key in "program", "store":
             if given.get(key) == "":  # Probably from an empty environment variable.
                 del given[key]

@@ -295,6 +295,9 @@ def once(
     this call succeeds. The same goes for sys.exit(), except that code 0 is recorded as a success.
     Setting `stop` or exiting the program ends the wait with the state "pending", but does not
     interrupt a run in progress.
+
+    With `in_order`, work is called for each outstanding time, oldest first, and the result is that
+    of the last one. If the job is blocked, the call raises Error with the code "out_of_order".
     """
     _check(work)
     _check_apscheduler()
@@ -315,6 +318,7 @@ def once(
             term._record(error)
             if error and (not term._completed or driver.link.forked):
                 raise error
+            term._last |= stop is not None and stop.is_set()
             driver.finish(term)
     except Error as err:
         if isinstance(error, SystemExit):

@@ -44,7 +44,7 @@ var (
 )
 
 // jobCall is one client's call to once.Do. It waits until the job has run, here or on another host. If this client is chosen, once.Do calls
-// jobCall.work. See doc.go for the protocol's terms and for invariants A1 to A14.
+// jobCall.work. See doc.go for the protocol's terms and for invariants A1 to A16.
 type jobCall struct {
 	*client
 	log       memberlog.Log
@@ -59,8 +59,12 @@ type jobCall struct {
 	cancellers    sync.WaitGroup          // the goroutines that may call cancel
 	storeAnswered atomic.Bool
 
+	// Used only by jobCall.work and jobCall.finished, which never run concurrently.
+	recorded chan struct{} // closed and replaced when a success has been recorded in a call with "in_order"
+	lastRun  bool          // the client's latest "done" had "last"
+
 	// Guarded by client.mu.
-	runBegun  bool      // once.Do has called jobCall.work
+	runBegun  bool      // once.Do has called jobCall.work for the scheduled time that it is handling
 	idleSince time.Time // when the call began waiting for a run; zero during a run and after a success
 }
 
@@ -118,6 +122,9 @@ func (c *client) do(ctx context.Context, r Request, p plan, last lastCall, delay
 		j.storeAnswered.Store(true)
 		c.answered(warn.Read)
 	}
+	if opts.InOrder > 0 {
+		opts.Finished, j.recorded = j.finished, make(chan struct{})
+	}
 	askWithin, err := firstAskWithin(opts.Member)
 	if err != nil {
 		return err
@@ -172,8 +179,13 @@ func (j *jobCall) sendResult(r Request, record once.Record, err error, began tim
 		return context.Cause(j.clientCtx)
 	case errors.Is(cause, errProgramStops):
 		e.State, e.Message = "pending", cause.Error()
+	case errors.Is(err, once.ErrOutOfOrder) && !failedHere:
+		return err
 	case (nextTimeIsNear || missed) && storeUnreachable:
 		return unanswered(time.Since(began), nil)
+	case nextTimeIsNear && j.recorded != nil:
+		e.State, e.Message = "pending", fmt.Sprintf("the next scheduled time is near, so its call takes over the outstanding times; see \"%s\"",
+			name.Command("tenure jobs", r.Job))
 	case nextTimeIsNear:
 		e.State, e.Message = "pending", fmt.Sprintf("no run of the job ended before its next scheduled time: the job is running elsewhere, or cannot start; see \"%s\"",
 			name.Command("tenure jobs", r.Job))

@@ -81,7 +81,8 @@
 //   - A8. A try is either elected or refused, never both, and gets at most one term. It is never refused because of a client of the same
 //     agent that had already closed.
 //   - A9. A run succeeds only after a promise and a "done" that is plain or "complete". Closing after that "done" does not undo it.
-//   - A10. The approach of the next scheduled time cancels a call only if its client has not been offered a run.
+//   - A10. The approach of the next scheduled time cancels a call only if its client has not been offered a run, or if that run's
+//     success has been recorded.
 //   - A11. The agent exits without waiting for the store only if its input has ended and no terms remain. If the result of a job's last try
 //     is not recorded yet, it also takes a TERM or INT after the end of the input, or the expiry of longestStay.
 //   - A12. An expired promise ends a patient call's run only after the time limit, a connection failure, or a loss that was not caused by a
@@ -91,4 +92,6 @@
 //   - A14. A "leader" request does not join the election. It is answered from a read that is in flight or finished within lookupMaxAge, and
 //     that began after any client of this agent was last elected in that election.
 //   - A15. The agent signals no process but its parent, only with --stdio, and only while a lost run that named that process is not done.
+//   - A16. A call with "in_order" begins no further scheduled time after a "done" with "last", after its client has left, or after the TERM
+//     or INT of invariant A13. Those times stay outstanding.
 package agent

@@ -28,6 +28,7 @@ type Event struct {
 	Count    int      `json:"count,omitempty"`
 	Epoch    int64    `json:"epoch,omitempty"`
 	At       string   `json:"at,omitempty"`
+	Previous string   `json:"previous,omitempty"`
 	Attempt  int      `json:"attempt,omitempty"`
 	State    string   `json:"state,omitempty"`
 	Here     *bool    `json:"here,omitempty"`
@@ -43,7 +44,7 @@ type Event struct {
 }
 
 // ops lists the requests and features that the agent advertises in its "hello" event.
-var ops = []string{"lead", "ask", "done", "share", "try", "once", "trouble", "heartbeat", "peers", "bye", "stay", "patient", "leader", "due"}
+var ops = []string{"lead", "ask", "done", "share", "try", "once", "trouble", "heartbeat", "peers", "bye", "stay", "patient", "leader", "due", "in_order"}
 
 // failure is an error that is sent to the client as an "error" event.
 type failure struct{ code, message string }
@@ -73,6 +74,8 @@ func failureOf(err error) *failure {
 	switch {
 	case errors.Is(err, tenure.ErrDuplicateMember):
 		return &failure{"duplicate", err.Error()}
+	case errors.Is(err, once.ErrOutOfOrder):
+		return &failure{"out_of_order", err.Error()}
 	case errors.Is(err, tenure.ErrInvalid):
 		return invalid("%v", err)
 	}

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
+	"math"
 	"strings"
 	"time"
 
@@ -68,8 +69,26 @@ func (r Request) checkOnce() (p plan, err error) {
 		}
 	}
 	p.opts = once.Options{Host: r.Host, RetryDelay: millis(r.RetryDelay), Timeout: millis(r.MaxRuntime), WaitTimeout: millis(r.WaitTimeout)}
+	p.opts.InOrder, err = r.backlog()
+	if err != nil {
+		return p, err
+	}
 	p.opts.Retry, p.opts.Retries, err = r.retries()
 	return p, err
+}
+
+// backlog converts the request's "in_order" field into once.Options.InOrder.
+func (r Request) backlog() (int, error) {
+	switch r.InOrder {
+	case nil, false:
+		return 0, nil
+	case true:
+		return once.DefaultBacklog, nil
+	}
+	if n, ok := r.InOrder.(float64); ok && n >= 1 && n <= jobrecord.MaxBacklog && n == math.Trunc(n) {
+		return int(n), nil
+	}
+	return 0, fmt.Errorf("invalid in_order %.40q: want true, or a limit from 1 to %d", fmt.Sprint(r.InOrder), jobrecord.MaxBacklog)
 }
 
 func (r Request) parseSchedule() (s once.Schedule, warning, err error) {

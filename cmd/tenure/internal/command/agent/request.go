@@ -44,6 +44,7 @@ type Request struct {
 	Patient   bool    `json:"patient,omitempty"`
 	Complete  bool    `json:"complete,omitempty"`
 	Yielded   bool    `json:"yielded,omitempty"`
+	Last      bool    `json:"last,omitempty"`
 
 	PeerListen    string  `json:"peer_listen,omitempty"`
 	PeerAdvertise string  `json:"peer_advertise,omitempty"`
@@ -59,6 +60,7 @@ type Request struct {
 	RetryDelay  float64 `json:"retry_delay_ms,omitempty"`
 	MaxRuntime  float64 `json:"max_runtime_ms,omitempty"`
 	WaitTimeout float64 `json:"wait_timeout_ms,omitempty"`
+	InOrder     any     `json:"in_order,omitempty"` // a bool, or the limit of outstanding times
 	PID         int     `json:"pid,omitempty"`
 	Signal      int     `json:"signal,omitempty"`
 }

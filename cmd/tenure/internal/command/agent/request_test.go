@@ -67,6 +67,14 @@ var lines = map[string]string{
 	hourly + `,"retries":2,"retry_delay_ms":5}`:      "",
 	hourly + `,"retry_delay_ms":5}`:                  "needs retries",
 	hourly + `,"max_runtime_ms":-1}`:                 "invalid max_runtime_ms",
+	hourly + `,"in_order":true}`:                     "",
+	hourly + `,"in_order":false}`:                    "",
+	hourly + `,"in_order":100000}`:                   "",
+	hourly + `,"in_order":100001}`:                   "from 1 to 100000",
+	hourly + `,"in_order":0}`:                        "invalid in_order",
+	hourly + `,"in_order":1.5}`:                      "invalid in_order",
+	hourly + `,"in_order":"true"}`:                   "invalid in_order",
+	hourly + `,"in_order":[1]}`:                      "invalid in_order",
 }
 
 func TestParse(t *testing.T) {

@@ -19,9 +19,8 @@ import (
 // runTerm is the term for one run of a job. Its context is also canceled when the run's time limit expires or the client leaves.
 type runTerm struct {
 	tenure.Term
-	ctx     context.Context
-	at      time.Time
-	attempt int
+	ctx context.Context
+	run once.Run
 }
 
 func (t runTerm) Context() context.Context { return t.ctx }
@@ -49,6 +48,7 @@ func (j *jobCall) work(ctx context.Context, run once.Run) (end memberapi.End) {
 		keep.limit, _ = ctx.Deadline()
 	}
 	t, gone := j.offerRun(ctx, run, keep)
+	j.lastRun = t != nil && t.report != nil && t.report.Last
 	defer func() { end.Yielded = t == nil || !t.promised || t.report != nil && t.report.Yielded }() // without a promise, no work has begun
 
 	switch {
@@ -78,7 +78,7 @@ func (j *jobCall) offerRun(ctx context.Context, run once.Run, keep *keepAlive) (
 	defer end(nil)
 	if j.doCtx.Err() == nil {
 		j.log.Info("elected", "a client is running the job for %s, token %d", stamp(run.At), run.Term.Token())
-		t = j.hold(campaign{in, end, j.askWithin, j.limits, keep}, runTerm{run.Term, held, run.At, run.Try})
+		t = j.hold(campaign{in, end, j.askWithin, j.limits, keep}, runTerm{run.Term, held, run})
 	}
 	return t, cmp.Or(context.Cause(in), context.Cause(j.clientCtx))
 }
@@ -134,12 +134,38 @@ func (j *jobCall) cancelAfterClient() {
 	if j.is(func(c *client) bool { return c.recording }) {
 		wanted = j.serving
 	}
+	recorded := j.recorded
 	j.cancellers.Go(func() {
 		select {
 		case <-wanted.Done():
 			retry.Sleep(j.doCtx, recordGrace)
 			j.cancel(context.Cause(j.clientCtx))
+		case <-recorded:
 		case <-j.doCtx.Done():
 		}
 	})
+}
+
+// finished is once.Options.Finished for a call with "in_order". After a success, once.Do continues with the next outstanding time, so the
+// call returns to the state that it had before its first run.
+//
+// A program that is shutting down gets no further run (invariant A16 in doc.go). A backlog can take hours, so the program would be killed
+// during a run, and that lost run would block the job.
+func (j *jobCall) finished(_ context.Context, r once.Record) {
+	if r.State != once.Done {
+		return
+	}
+	close(j.recorded)
+	j.recorded = make(chan struct{})
+	j.mu.Lock()
+	defer j.mu.Unlock()
+	j.runBegun, j.recording, j.idleSince = false, false, time.Now()
+	switch {
+	case j.clientCtx.Err() != nil:
+		j.cancel(context.Cause(j.clientCtx))
+	case j.lastRun || j.program.stops():
+		j.cancel(errProgramStops)
+	default:
+		j.sendLocked(Event{Ev: "recorded"})
+	}
 }

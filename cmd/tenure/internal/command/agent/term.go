@@ -104,7 +104,10 @@ func (c *client) offer(in campaign, held tenure.Term) *term {
 		c.maxQueue = max(c.maxQueue, maxUnread+4*s.Count()) // room for a burst of two "stop"s and an "elected" per shard
 	}
 	if r, ok := held.(runTerm); ok {
-		e.At, e.Attempt = stamp(r.at), r.attempt
+		e.At, e.Attempt = stamp(r.run.At), r.run.Try
+		if !r.run.Previous.IsZero() {
+			e.Previous = stamp(r.run.Previous)
+		}
 	}
 	c.terms[t.termID], c.offered = t, true
 	c.sendLocked(e)
