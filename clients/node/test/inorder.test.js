@@ -1,7 +1,6 @@
 // Jobs that run each scheduled time in order.
 
 import assert from "node:assert/strict";
-import { execFileSync } from "node:child_process";
 import { test } from "node:test";
 import { setTimeout as sleep } from "node:timers/promises";
 import { once } from "tenure-client";
@@ -36,15 +35,13 @@ test("inOrder runs each outstanding time, and tells it the previous one", async 
   assert.equal(result.at - first, runs.length * 1000);
 });
 
-test("a failure blocks later calls until its time is skipped", async () => {
+test("a failure blocks later calls until one may retry it", async () => {
   const { options, first } = await backlog();
   await assert.rejects(call(() => assert.fail("no database"), options), /no database/);
   await assert.rejects(call(assert.fail, options), { code: "out_of_order", message: /--skip/ });
-  const skip = ["--skip", new Date(first + 1000).toISOString(), "--reason", "sent manually"];
-  execFileSync(process.env.TENURE_BIN ?? "tenure", ["jobs", "bill", ...skip, "--yes", "--store", options.store], { stdio: "pipe" });
   const runs = [];
-  await call(({ at }) => runs.push(at - first), options);
-  assert.equal(runs[0], 2000);
+  await call(({ at }) => runs.push(at - first), { ...options, retry: "failed" });
+  assert.deepEqual(runs.slice(0, 2), [1000, 2000]);
 });
 
 test("a cancelled call asks for no further time", async (t) => {
