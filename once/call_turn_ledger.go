@@ -41,7 +41,7 @@ func (t *turn) keepOrder(js jobState) (o orderedRun, err error) {
 	case l == nil && t.owed:
 		return o, errStopped
 	case l == nil:
-		o.waits = slices.ContainsFunc(t.versions, func(v version) bool { return js.listing.Entry(ledgerKey(v.job)) != nil })
+		o.waits = hasLedger(js.listing, t.versions)
 		return o, nil
 	}
 	l = l.settled(func(at time.Time) Record { return t.recordAt(js, at) })
@@ -71,6 +71,11 @@ func (t *turn) keepOrder(js jobState) (o orderedRun, err error) {
 	}
 	o.tx.Then = []store.Op{store.Put(key, keyspace.Encode(l), store.NoLease)}
 	return o, err
+}
+
+// hasLedger reports whether one of a job's other versions has the ledger. The job's times are then outstanding there, and not missed.
+func hasLedger(l *store.Listing, versions []version) bool {
+	return slices.ContainsFunc(versions, func(v version) bool { return l.Entry(ledgerKey(v.job)) != nil })
 }
 
 func (t *turn) recordAt(js jobState, at time.Time) Record {

@@ -166,7 +166,7 @@ func (a *auditor) read(t Task, d possibleMiss) (m Missed, resolved bool, err err
 	}
 	now := r.opts.Clock() // taken before the read, which may be slow
 	k, err := r.readOwnJob(a.job)
-	if err != nil || k == nil || k.spec.Format == 0 {
+	if err != nil || k == nil || k.spec.Format == 0 || k.ledger == nil && hasLedger(k.listing, r.versionsOf(a.job)) {
 		return m, true, err
 	}
 	if k.leading != 0 || k.paused {
@@ -197,6 +197,9 @@ func (r *replica) readOwnJob(job string) (*jobKeys, error) {
 	q := keysOfJob(job)
 	q.Keys = slices.Concat(q.Keys, r.fleet.keysOfRivals(keyspace.ReplicaJobsPrefix), []string{r.jobsKey()})
 	q.Prefixes = append(q.Prefixes, keyspace.DrainPrefix)
+	for _, v := range r.versionsOf(job) {
+		q.Keys = append(q.Keys, ledgerKey(v.job))
+	}
 	found, err := listJobs(r.stop, r.st, q)
 	k := found[job]
 	if k != nil && slices.ContainsFunc(k.runs, func(run storedRun) bool { return run.marks.Detached != "" }) {

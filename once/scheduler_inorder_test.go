@@ -256,7 +256,7 @@ func TestInOrder(t *testing.T) {
 			sleepUntil("01:30")
 			b.name = "bill"
 			defer b.start("10")()
-			sleepUntil("02:30")
+			sleepUntil("03:20")
 			stop()
 			sleepUntil("03:30")
 			b.wantBlocked("01:10", "failed", 3)
