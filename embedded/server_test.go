@@ -15,6 +15,7 @@ import (
 
 	"github.com/tenure-go/tenure"
 	"github.com/tenure-go/tenure/embedded"
+	"github.com/tenure-go/tenure/internal/suites/operatetest"
 	"github.com/tenure-go/tenure/internal/testenv"
 	"github.com/tenure-go/tenure/store"
 )
@@ -127,6 +128,18 @@ func lead(t *testing.T, s *embedded.Server) tenure.Token {
 		t.Fatal(err)
 	}
 	return token
+}
+
+func TestStoreTellsTime(t *testing.T) {
+	t.Parallel()
+	s := start(t, config(t, "a"))
+	var st store.Store
+	testenv.Check(t, store.Await(t.Context(), func(ctx context.Context) (err error) {
+		st, err = s.Store(ctx, "")
+		return err
+	}, nil))
+	testenv.CloseAtEnd(t, st)
+	testenv.Check(t, operatetest.TellsTime(t.Context(), st))
 }
 
 // Requests may come until the server has stopped. Etcd panics if it answers one from a database that is closed.

@@ -82,8 +82,8 @@ type Entry struct {
 //
 //	func (w wrapper) Unwrap() store.Store { return w.Store }
 //
-// That lets [Warning], [Raise], [AwaitOverdue] and [OnTrouble] reach the driver. [Path], which a term's fencing condition depends on, works
-// even without Unwrap, as long as the wrapper returns the Capabilities of the store that it wraps.
+// That lets [Warning], [Raise], [Now], [AwaitOverdue] and [OnTrouble] reach the driver. [Path], which a term's fencing condition depends on,
+// works even without Unwrap, as long as the wrapper returns the Capabilities of the store that it wraps.
 type Store interface {
 	// Commit applies tx. If every condition holds, all of Then takes effect at one new revision. Otherwise nothing is written, and Result
 	// contains the entries named by Else, read at or after the moment when the conditions failed. Then may be empty, to only check the

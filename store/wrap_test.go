@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"testing"
+	"time"
 
 	"github.com/tenure-go/tenure/store"
 	"github.com/tenure-go/tenure/store/memstore"
@@ -22,6 +23,8 @@ func (ailing) Warning() string                                       { return er
 func (ailing) Raise(context.Context, store.Revision) error           { return errAiling }
 func (ailing) AwaitOverdue(context.Context) ([]store.LeaseID, error) { return nil, errAiling }
 
+func (ailing) Now(context.Context) (time.Time, error) { return time.Time{}, errAiling }
+
 func (ailing) OnTrouble(report func(error)) func() {
 	report(errAiling)
 	return func() {}
@@ -34,7 +37,8 @@ func TestAWrapperNeedsOnlyUnwrap(t *testing.T) {
 	var trouble error
 	store.OnTrouble(st, func(err error) { trouble = err })()
 	_, overdue := store.AwaitOverdue(t.Context(), st)
-	for name, err := range map[string]error{"OnTrouble": trouble, "AwaitOverdue": overdue, "Raise": store.Raise(t.Context(), st, 9)} {
+	_, now := store.Now(t.Context(), st)
+	for name, err := range map[string]error{"Now": now, "OnTrouble": trouble, "AwaitOverdue": overdue, "Raise": store.Raise(t.Context(), st, 9)} {
 		if !errors.Is(err, errAiling) {
 			t.Errorf("%s has not reached the driver: %v", name, err)
 		}

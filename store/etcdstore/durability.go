@@ -76,7 +76,7 @@ const (
 func (s *Store) readCounters(ctx context.Context, endpoint string) (c counters, err error) {
 	ctx, cancel := context.WithTimeout(ctx, s.timeout)
 	defer cancel()
-	page := publicPage(ctx, endpoint+"/metrics", s.servers.conf, 4<<20)
+	page, _ := publicPage(ctx, endpoint+"/metrics", s.servers.conf, 4<<20)
 	c.id = regexp.MustCompile(idMetric).FindString(page)
 	for metric, into := range map[string]*float64{syncsMetric: &c.syncs, appliedMetric: &c.applied} {
 		found := regexp.MustCompile(metric).FindStringSubmatch(page)

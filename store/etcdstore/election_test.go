@@ -435,6 +435,18 @@ func TestElectionsOverLeasesThatLieAreFound(t *testing.T) {
 	}
 }
 
+func TestNow(t *testing.T) {
+	t.Parallel()
+	for _, name := range []string{"password", "client certificates"} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			st := handlesOn(t, configOf(t, etcdtest.New(t, polled[name]), polled[name]))()
+			testenv.CloseAtEnd(t, st)
+			testenv.Check(t, operatetest.TellsTime(t.Context(), st))
+		})
+	}
+}
+
 func TestOperatingOnElections(t *testing.T) {
 	round.Also(t, "stores/breadth")
 	t.Parallel()

@@ -315,3 +315,6 @@ func (s *Store) OnTrouble(report func(error)) (stop func()) { return store.OnTro
 func (s *Store) Raise(ctx context.Context, above store.Revision) error {
 	return store.Raise(ctx, s.st, above)
 }
+
+// Now reads the clock of the wrapped store, without faults; see [store.Now].
+func (s *Store) Now(ctx context.Context) (time.Time, error) { return store.Now(ctx, s.st) }

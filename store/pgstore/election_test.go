@@ -42,3 +42,8 @@ func TestClusters(t *testing.T) {
 		})
 	}
 }
+
+func TestNow(t *testing.T) {
+	t.Parallel()
+	must(t, operatetest.TellsTime(t.Context(), open(t, newDatabase(t), Options{})))
+}

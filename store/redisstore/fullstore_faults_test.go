@@ -74,6 +74,21 @@ func TestBadNames(t *testing.T) {
 	}
 }
 
+func TestNowNeedsOnlyTheDocumentedRights(t *testing.T) {
+	t.Parallel()
+	s := redistest.New(t, "--appendonly", "no")
+	do(t, s, "ACL SETUSER app on >s3cret ~tenure:{app}:* "+readCommands+" "+writeCommands)
+	st := opened(t, "redis://app:s3cret@"+s.Addr(), Options{Name: "app", AcceptDataLoss: true})
+	testenv.Check(t, operatetest.TellsTime(t.Context(), st))
+
+	do(t, s, "ACL SETUSER app -info +time")
+	testenv.Check(t, operatetest.TellsTime(t.Context(), st))
+
+	do(t, s, "ACL SETUSER app -time")
+	_, err := store.Now(t.Context(), st)
+	wantError(t, err, store.ErrUnsupported, "+time")
+}
+
 func TestAMissingRightLeavesNoPartOfACommit(t *testing.T) {
 	t.Parallel()
 	s := redistest.New(t, "--appendonly", "no")

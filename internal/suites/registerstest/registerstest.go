@@ -84,6 +84,7 @@ func Run[Test T[Test], S Store](t Test, clusters []clustertest.Case, registers f
 			})
 		})
 	}
+	run("clock", func(t Test) error { return operatetest.TellsTime(t.Context(), opener(t, "clock")()) })
 	run("elections", func(t Test) error {
 		return operatetest.Run(t.Context(), opener(t, named(rand.Text())), 4*time.Second) // the history check needs an empty store
 	})
