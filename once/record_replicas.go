@@ -36,6 +36,8 @@ type peer struct {
 	Zones map[string]schedule.Offsets `json:"zones,omitempty"`
 	// Ordered holds the jobHash of each job with Task.InOrder, by that limit.
 	Ordered map[int][]byte `json:"ordered,omitempty"`
+	// Clock is nil if the replica has not read the store's clock; see scheduler_clock.go. Release 0.11.0 omits it.
+	Clock *clockReport `json:"clock,omitempty"`
 	// Refused is the reason that was passed to Scheduler.Refuse.
 	Refused string `json:"refused,omitempty"`
 	// Start is a random ID for one call of Scheduler.Run. Unlike a member's ID, it changes whenever the replica loses its memory. Vouched

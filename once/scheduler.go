@@ -94,10 +94,14 @@ type SchedulerOptions struct {
 // Scheduler runs many jobs at their scheduled times. Give the same tasks to a scheduler in each replica of a program, and each job runs
 // once per scheduled time, on one of the replicas. A scheduler uses one session for all its jobs, and the jobs are spread across the
 // replicas. See the package example. All methods are safe for concurrent use.
+//
+// If a host's clock differs from the store's by more than 5 s, its scheduler warns. If most other hosts agree with the store, it also
+// schedules by the store's clock. This needs a store that supports [store.Now].
 type Scheduler struct {
 	st          store.Store
 	opts        SchedulerOptions
 	sessionless memberapi.Sessionless
+	clock       *votedClock // provides opts.Clock
 
 	refusals chan struct{} // signaled when Refuse is called
 	sets     atomic.Int64  // number of successful Set calls; written only with mu held
@@ -144,11 +148,10 @@ func NewScheduler(st store.Store, opts SchedulerOptions) (*Scheduler, error) {
 		return nil, &tenure.Error{Op: "schedule", Err: err}
 	}
 	opts.Member = withDefaultLease(opts.Member, st)
-	if opts.Clock == nil {
-		opts.Clock = time.Now
-	}
+	clock := &votedClock{host: opts.Clock}
+	opts.Clock = clock.now
 	opts.Grace = cmp.Or(opts.Grace, defaultGrace("/"))
-	return &Scheduler{st: st, opts: opts, sessionless: memberapi.SessionlessOf(st, opts.Member), invalidate: func() {}, refusals: make(chan struct{}, 1)}, nil
+	return &Scheduler{st: st, opts: opts, clock: clock, sessionless: memberapi.SessionlessOf(st, opts.Member), invalidate: func() {}, refusals: make(chan struct{}, 1)}, nil
 }
 
 // Set replaces all tasks. It may be called before or during Run. A run in progress continues with its old task, even if that task was
@@ -260,6 +263,7 @@ func (s *Scheduler) Run(ctx context.Context) error {
 	r := newReplica(stop, s)
 	var helpers sync.WaitGroup
 	var fatal error
+	r.startClock(stop, &helpers)
 	helpers.Go(func() { r.poller.run(helping) })
 	helpers.Go(func() { r.watchOrders(stop) })
 	announced := make(chan struct{}, 1)
@@ -302,7 +306,7 @@ type taskSet struct {
 
 // currentTasks returns the tasks of the last Set.
 func (s *Scheduler) currentTasks(stop context.Context) *taskSet {
-	set := &taskSet{since: s.opts.Clock()}
+	set := &taskSet{since: time.Now()}
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	set.tasks, set.number = s.tasks, s.sets.Load()

@@ -129,7 +129,7 @@ func (r *replica) rank(job string, l *store.Listing) (before int) {
 	own := weight(r.opts.Member.ID)
 	failed, self := r.failures.of(job, r.opts.Clock()), contender{r.opts.Host, r.opts.Member.ID}
 	for _, p := range r.contenders(job, l) {
-		if cmp.Or(failed.order(self, contender{p.Host, p.Member}), bytes.Compare(weight(p.Member), own)) > 0 {
+		if cmp.Or(r.clockOrder(p.Member), failed.order(self, contender{p.Host, p.Member}), bytes.Compare(weight(p.Member), own)) > 0 {
 			before++
 		}
 	}
