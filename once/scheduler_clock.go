@@ -27,7 +27,7 @@ import (
 //
 //	event                                     the replica is outvoted afterward
 //	----------------------------------------  -------------------------------------------------------------------
-//	it starts                                 no; but its first jobs wait for the answers, if those could outvote it
+//	it starts                                 no, but its first jobs wait for answers that could outvote it
 //	the votes are not tied                    if most of them are for the store
 //	the votes are tied, or nobody else votes  if it was before
 //	its clock jumps away from the store's     if most other hosts agreed with the store before
@@ -42,6 +42,8 @@ import (
 const (
 	// maxSkew is the largest difference between two clocks that agree.
 	maxSkew = 5 * time.Second
+	// maxDrift is the largest change of a skew between two samples that is not a jump.
+	maxDrift = 4 * maxSkew
 	// sampleEvery is how often a replica reads the store's clock, and sampleTimeout bounds each read.
 	sampleEvery, sampleTimeout = time.Minute, 10 * time.Second
 	// firstSampleWait limits how long a new replica waits for the first read, and answerWait how long it then waits for answers.
@@ -155,7 +157,9 @@ func (c *votedClock) sample(ctx context.Context, st store.Store) error {
 	case near(c.skew, maxSkew):
 	case near(c.sampled, maxSkew): // the host was suspended
 		c.skew = c.sampled
-	default: // the store's clock has moved, as far as this host can tell
+	case c.skew != 0 && near(c.skew, maxDrift): // without its votes, the host would return to its wrong clock until new answers arrive
+		c.skew = significant(skew)
+	default: // the store's clock has jumped, as far as this host can tell
 		c.skew, c.forStore = significant(skew), false
 		for start, a := range c.answers {
 			c.answers[start] = answer{at: a.at}

@@ -95,7 +95,8 @@ func (c *clockTest) start(name string, off time.Duration, prepare ...func(*clock
 		Work: func(_ context.Context, r once.Run) error {
 			c.mu.Lock()
 			defer c.mu.Unlock()
-			c.runs = append(c.runs, fmt.Sprintf("%.4g@%.4g", r.At.Sub(midnight).Hours(), time.Since(midnight).Truncate(time.Minute).Hours()))
+			began := (time.Since(midnight) + 5*time.Second).Truncate(time.Minute) // a clock may be off by 5 s
+			c.runs = append(c.runs, fmt.Sprintf("%.4g@%.4g", r.At.Sub(midnight).Hours(), began.Hours()))
 			c.hosts = append(c.hosts, name)
 			return nil
 		},
@@ -206,6 +207,25 @@ func TestClockVote(t *testing.T) {
 		c.wantRuns("2h30m", "1@1 2@2")
 		a.stop()
 		c.wantRuns("4h30m", "1@1 2@2 3@3 4@4")
+	})
+	testClocks(t, "the wrong clock drifts", func(t *testing.T, c *clockTest) {
+		c.catchUp = true
+		c.start("a", 0)
+		wrong := c.start("wrong", oneDay)
+		for range 10 {
+			pass(10 * time.Minute)
+			wrong.off.Add(int64(2 * time.Second))
+		}
+		c.wantRuns("2h30m", "1@1 2@2")
+	})
+	testClocks(t, "the wrong host is suspended while it is alone", func(t *testing.T, c *clockTest) {
+		a, wrong := c.start("a", 0), c.start("wrong", oneDay)
+		until(t, "1h10m")
+		a.stop()
+		until(t, "1h20m0.5s")
+		wrong.off.Add(int64(15 * time.Minute)) // both clocks have advanced, but not the host's monotonic one
+		c.storeOff.Add(int64(15 * time.Minute))
+		c.wantRuns("2h", "1@1 2@1.75")
 	})
 	testClocks(t, "replicas on one host have one vote", func(t *testing.T, c *clockTest) {
 		c.start("a", 0)
