@@ -49,6 +49,14 @@ type peer struct {
 	created            store.Revision         // the revision that created the entry; set only by peersUnder
 }
 
+// clockReport is the part of an announcement that describes the replica's clock.
+type clockReport struct {
+	Skew   int64     `json:"skew,omitempty"`  // seconds by which the clock is ahead of the store's; 0 if they agree
+	Answer time.Time `json:"answer,omitzero"` // the replica's time when it answered the skews of others
+
+	answered string // identifies those skews; not stored
+}
+
 type (
 	jobHash    [6]byte
 	digestHash [3]byte // zero if the task has no digest

@@ -52,14 +52,6 @@ const (
 	maxAnswerAge = time.Minute
 )
 
-// clockReport is the part of an announcement that describes the replica's clock.
-type clockReport struct {
-	Skew   int64     `json:"skew,omitempty"`  // seconds by which the clock is ahead of the store's; 0 if they agree
-	Answer time.Time `json:"answer,omitzero"` // the replica's time when it answered the skews of others
-
-	answered string // identifies those skews; not stored
-}
-
 // votedClock is a scheduler's clock: that of the host, or that of the store if the host is outvoted.
 type votedClock struct {
 	host func() time.Time // SchedulerOptions.Clock as the program has set it

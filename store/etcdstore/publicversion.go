@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/tenure-go/tenure/store"
+	"github.com/tenure-go/tenure/store/internal/redial"
 )
 
 // publicVersion asks a server for its version over HTTP, which needs no permissions. It returns "" if the server does not report it: HTTP
@@ -33,7 +34,7 @@ func (s *Store) Now(ctx context.Context) (time.Time, error) {
 		attempt, cancel := context.WithTimeout(ctx, defaultDialTimeout)
 		_, header := publicPage(attempt, endpoints[int(i)%len(endpoints)]+"/version", conf, 1<<10)
 		cancel()
-		if now, err := http.ParseTime(header.Get("Date")); err == nil {
+		if now, err := redial.DateIn(header); err == nil {
 			return now, nil
 		}
 		s.clockEndpoint.CompareAndSwap(i, i+1)

@@ -51,7 +51,6 @@ func (t *Transport) RoundTrip(req *http.Request) (*http.Response, error) {
 	if err != nil {
 		return nil, err
 	}
-	noteDate(req.Context(), res.Header)
 	if time.Since(sent) >= longestPause {
 		t.heard.Store(new(time.Now()))
 	}
