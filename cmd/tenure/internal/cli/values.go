@@ -46,6 +46,10 @@ func CheckValues(flags *pflag.FlagSet, args []string) ([]string, error) {
 					return nil, fmt.Errorf("--%s takes no separate value, but %q follows it: write --%[1]s=true or --%[1]s=false; "+
 						"if %[2]q is an argument, put it before the flag", f.Name, args[i+1])
 				}
+				if last && i+1 < len(args) && f.Value.Type() == "int" && isNumber(args[i+1]) {
+					return nil, fmt.Errorf("--%s takes no separate value, but %q follows it: write --%[1]s=%[2]s; "+
+						"if %[2]q is an argument, put it before the flag", f.Name, args[i+1])
+				}
 				value = f.NoOptDefVal
 			case i+1 == len(args):
 				return args, nil
@@ -110,6 +114,11 @@ func isWholeFlag(word string) bool { return word[1] == '-' || len(word) == 2 || 
 // isAnswer reports whether a word looks like the value of a switch.
 func isAnswer(word string) bool {
 	return slices.Contains([]string{"true", "false", "yes", "no", "on", "off"}, strings.ToLower(word))
+}
+
+// isNumber reports whether a word looks like the value of a flag whose number is optional.
+func isNumber(word string) bool {
+	return word != "" && strings.Trim(word, "0123456789_,.") == "" && word[0] != '.'
 }
 
 // cleanValue returns the text that makes f take value as it was meant.

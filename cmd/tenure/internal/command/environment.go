@@ -48,6 +48,7 @@ var environment = []struct {
 	{"PATH", "cron", "where --check looks for programs, unless the crontab sets it"},
 	{"BASH_ENV", "cron", "if it is set, --check does not look for programs"},
 	{"TENURE_SCHEDULED", "CMD of once, jobs of cron", "the scheduled time of the run, in UTC"},
+	{"TENURE_PREVIOUS", "CMD of once, jobs of cron", "the job's scheduled time before that one, in UTC; empty if it is unknown"},
 	{"TENURE_TOKEN", "CMD of run, hooks, resign", "the token of the term, which rises with every term of the election"},
 	{"TENURE_ENDPOINT", "CMD of run", "the endpoint of this member, if it has one"},
 	{"TENURE_ENDPOINT", "hooks", "the endpoint of the member that leads"},
@@ -56,10 +57,10 @@ var environment = []struct {
 	{"TENURE_ROLE", "hooks", "the role of this member: leader, follower or observer"},
 	{"TENURE_LEADER", "hooks", "the id of the member that leads"},
 	{"TENURE_REASON", "hooks", "why the leadership was lost, or what failed"},
-	{"TENURE_STATE", "hooks of jobs", "done, failed, lost or missed"},
+	{"TENURE_STATE", "hooks of jobs", "done, failed, lost, missed or blocked"},
 	{"TENURE_EXIT_CODE", "hooks of jobs", "the exit code of the last try, if it has one"},
 	{"TENURE_TRIES", "hooks of jobs", "the number of tries"},
-	{"TENURE_MISSED", "hooks of jobs", "for --on-missed: the missed times, with spaces between them"},
+	{"TENURE_MISSED", "hooks of jobs", "the missed times, or the outstanding times of a blocked job, with spaces between them"},
 	{"TENURE_OUTPUT", "hooks of jobs", "with --keep-output: the kept output of a failed run"},
 }
 

@@ -28,6 +28,10 @@ func TestNoFlagDropsAValue(t *testing.T) {
 				if f.NoOptDefVal != "" {
 					w.do(path, flag, "false").fails(code, flag+" takes no separate value")
 					w.do(path, flag, flag+"=false").fails(code, flag+" is given twice")
+					w.do(path, flag+"=").fails(code, flag+" is empty")
+					if f.Value.Type() != "bool" {
+						w.do(path, flag, "20").fails(code, "write "+flag+"=20")
+					}
 					return
 				}
 				if _, isList := f.Value.(pflag.SliceValue); !isList {

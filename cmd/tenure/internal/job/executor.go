@@ -66,6 +66,9 @@ type Job struct {
 	oneStream bool // the command writes both streams to Stderr
 }
 
+// inCrontab reports whether the job belongs to "tenure cron", and not to "tenure once".
+func (j Job) inCrontab() bool { return j.LocalName != "" }
+
 // Work returns the member.Work for the job, which describes how to stop it and where to log.
 func (j Job) Work(info, warn func(event, job, format string, args ...any)) member.Work {
 	return member.Work{
@@ -93,7 +96,7 @@ func (e *Executor) Run(ctx context.Context, j Job, r once.Run) (*guard.Exit, mem
 		try += "; " + cli.Plain(cli.Message(before))
 	}
 	e.Info("running", j.Name, "runs the command for %s, token %d%s", at, r.Term.Token(), try)
-	j.Command.Env = e.env(j, r.At, r.Term.Token())
+	j.Command.Env = e.env(j, r.At, r.Previous, r.Term.Token())
 	var output *tail
 	if j.KeepOutput {
 		output = &tail{}
@@ -147,10 +150,15 @@ func endedByItself(ctx context.Context, exit guard.Exit) bool {
 	return errors.Is(context.Cause(ctx), tenure.ErrLost) && exit.Killed == guard.NotKilled && exit.Signal == 0
 }
 
-// env returns the environment of a job's command and of its hooks.
-func (e *Executor) env(j Job, at time.Time, token tenure.Token) []string {
+// env returns the environment of a job's command and of its hooks. If previous is zero, its variable is empty, so that an outer job's value
+// cannot pass for it.
+func (e *Executor) env(j Job, at, previous time.Time, token tenure.Token) []string {
+	before := ""
+	if !previous.IsZero() {
+		before = previous.Format(time.RFC3339)
+	}
 	return childenv.Set(j.Command.Env, childenv.Election+j.Name, childenv.Member+e.Member,
-		childenv.Token+strconv.FormatInt(int64(token), 10), childenv.Scheduled+at.Format(time.RFC3339))
+		childenv.Token+strconv.FormatInt(int64(token), 10), childenv.Scheduled+at.Format(time.RFC3339), childenv.Previous+before)
 }
 
 // execute runs the command, and returns when it has exited and its output has been copied. An error means that it never started.

@@ -35,12 +35,15 @@ func (e *Executor) Finish(ctx context.Context, j Job, r once.Record) {
 	case r.State == once.Lost:
 		why := cmp.Or(r.Error, "a stop, a crash or a lost connection interrupted it")
 		r.Error = "the run was lost on " + host + ": " + why + ", and it may have done part of its work"
-		if inCrontab := j.LocalName != ""; !r.ByHand {
-			r.Error += "; " + jobrecord.LostAdvice(j.Name, r.At, inCrontab)
+		if !r.ByHand && j.InOrder == 0 {
+			r.Error += "; " + jobrecord.LostAdvice(j.Name, r.At, j.inCrontab())
 		}
 	case r.Error != "":
 	case r.State == once.Failed:
 		r.Error = "the run has failed on " + host
+	}
+	if advice := j.BlockAdvice(r); advice != "" {
+		r.Error += "; " + advice
 	}
 	r.Tries = max(r.Tries, 1)
 	if trouble := e.hook(ctx, j, flag, line, r); trouble != "" {
@@ -48,14 +51,35 @@ func (e *Executor) Finish(ctx context.Context, j Job, r once.Record) {
 	}
 }
 
-// Missed runs the --on-missed hook. m.Times must not be empty. Canceling ctx does not stop the hook.
+// BlockAdvice tells an operator how to unblock the job after the final record r. It returns "" if r does not block the job.
+func (j Job) BlockAdvice(r once.Record) string {
+	if j.InOrder == 0 || r.ByHand || r.State != once.Failed && r.State != once.Lost {
+		return ""
+	}
+	return "later times are blocked; to repeat this one, run: " + jobrecord.AgainCommand(j.Name, r.At, j.inCrontab()) +
+		"; to skip it, run: " + jobrecord.SkipCommand(j.Name, r.At)
+}
+
+// Missed runs the --on-missed hook for missed times or a block. Without that hook, a block goes to --on-failure, unless a failed or lost
+// run caused it, which Finish reports. m.Times must not be empty. Canceling ctx does not stop the hook.
 func (e *Executor) Missed(ctx context.Context, j Job, m once.Missed) {
+	flag, line := "--on-missed", j.OnMissed
+	r := once.Record{At: m.Times[len(m.Times)-1], State: "missed", Error: m.Reason}
+	if m.Blocked {
+		r.At, r.State = m.Times[0], "blocked"
+		if byRun := strings.Contains(m.Reason, ", because its run "); line == "" && !byRun { // "has failed" or "was lost"
+			flag, line = "--on-failure", j.OnFailure
+		}
+	}
+	if line == "" {
+		return
+	}
 	times := make([]string, len(m.Times))
 	for i, t := range m.Times {
 		times[i] = t.Format(time.RFC3339)
 	}
 	j.Command.Env = childenv.Set(j.Command.Env, childenv.Missed+strings.Join(times, " "))
-	e.hook(ctx, j, "--on-missed", j.OnMissed, once.Record{At: m.Times[len(m.Times)-1], State: "missed", Error: m.Reason})
+	e.hook(ctx, j, flag, line, r)
 }
 
 // hook runs the shell command in line, which the user gave with the named flag. Its environment variables describe the run r. hook returns
@@ -69,7 +93,7 @@ func (e *Executor) hook(ctx context.Context, j Job, flag, line string, r once.Re
 		code = strconv.Itoa(r.ExitCode)
 	}
 	j.Command.Args, j.Command.NoTerminal, j.Stdin, j.Input = []string{j.Shell, "-c", line}, true, nil, ""
-	j.Command.Env = childenv.Set(e.env(j, r.At, r.Token), childenv.State+string(r.State), childenv.ExitCode+code,
+	j.Command.Env = childenv.Set(e.env(j, r.At, time.Time{}, r.Token), childenv.State+string(r.State), childenv.ExitCode+code,
 		childenv.Tries+strconv.Itoa(r.Tries), childenv.Reason+childenv.Value(r.Error), childenv.Output+childenv.Value(r.Output))
 	if info, err := os.Stat(j.Command.Dir); j.Command.Dir != "" && (err != nil || !info.IsDir()) {
 		j.Command.Dir = "/" // the hook may need to report that this very directory is missing

@@ -34,9 +34,12 @@ var (
 	Leader     = define("TENURE_LEADER")
 )
 
-// Scheduled is the only such variable that children inherit. A job may start its script through "tenure run --slots", which has no time of
-// its own, and the script still needs the job's. A nested job replaces the value with [Set].
-const Scheduled = "TENURE_SCHEDULED="
+// These are the only such variables that children inherit. A job may start its script through "tenure run --slots", which has no times of
+// its own, and the script still needs the job's. A nested job replaces the values with [Set].
+const (
+	Scheduled = "TENURE_SCHEDULED="
+	Previous  = "TENURE_PREVIOUS="
+)
 
 // termVariables lists the names of the variables that describe a term. If this process itself runs under a term, its children must not
 // inherit that term's values, because they would mistake them for their own.

@@ -74,7 +74,7 @@ func New(c *cli.Flags) *cobra.Command {
 	set.Lookup("grace").Usage = "time from TERM to KILL; if set, a shutdown waits only this long before TERM"
 	cli.GroupFlags(set, "Flags for the file", "check", "name", "user-column")
 	cli.GroupFlags(set, "Flags for jobs", "max-runtime", "grace", "retry", "retries", "retry-delay", "on-failure", "on-success", "on-missed", "hook-timeout",
-		"catch-up", "wait-timeout", "time-zone", "keep-output", "background", "overlap", "show-command", "stop-cmd", "stop-timeout")
+		"catch-up", "in-order", "wait-timeout", "time-zone", "keep-output", "background", "overlap", "show-command", "stop-cmd", "stop-timeout")
 	cli.GroupFlags(set, "Flags for this host", "host", "ttl", "heartbeat", "peer-listen", "peer-advertise", "peer-timeout",
 		"listen", "listen-anywhere", "raw-output", "quiet")
 	return cmd

@@ -19,13 +19,13 @@ func (d *daemon) tasks(t *crontab.Table) []once.Task {
 	for i := range t.Jobs {
 		j := &t.Jobs[i]
 		tasks[i] = once.Task{
-			Name: j.Name, Schedule: j.Schedule, WaitTimeout: j.WaitTimeout, Timeout: j.Timeout, CatchUp: j.CatchUp,
+			Name: j.Name, Schedule: j.Schedule, WaitTimeout: j.WaitTimeout, Timeout: j.Timeout, CatchUp: j.CatchUp, InOrder: j.InOrder,
 			Retry: j.Retry.Func(j.RetryGiven), Retries: j.Retries, RetryDelay: j.RetryDelay,
 			Grace:  max(j.Finish, 1), // Grace 0 would select the default
 			Source: once.Source{File: j.File, Line: j.Line, ID: j.ID, Digest: j.Digest, Label: j.Label},
 			Work:   memberapi.Work(func(ctx context.Context, r once.Run) memberapi.End { return d.work(ctx, j, r) }),
 		}
-		if j.OnMissed != "" {
+		if j.ReportsMissed() {
 			tasks[i].Missed = func(ctx context.Context, m once.Missed) { d.executor.Missed(ctx, d.job(m.Job, j), m) }
 		}
 		if j.ShowCommand {

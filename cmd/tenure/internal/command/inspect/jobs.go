@@ -31,6 +31,7 @@ the cause of each failure or miss and any kept output. Times are in UTC. States 
     running       it is running now
     retrying      a try has failed or was lost, and the next one waits or runs
     failed        the last finished run failed, was lost, or could not start
+    blocked       with --in-order: later times wait until you repeat or skip the oldest one
     late          a scheduled time has passed, and no run has begun
     unstopped     a host fails to stop its work
     paused        see "tenure pause"; with NAME, a line says who paused it and why
@@ -42,15 +43,16 @@ the cause of each failure or miss and any kept output. Times are in UTC. States 
     retired       it was edited or removed in its crontab; these jobs come last
     unreadable    a record is corrupt; the error message names its key
 
-Lines below the table give details. --check fails for the states failed, late, unstopped,
-unattended and diverged.`
+Lines below the table give details. --check fails for the states failed, blocked, late,
+unstopped, unattended and diverged.`
 
 type jobsFlags struct {
 	*cli.Flags
 	cli.OrderFlags
 	check, delete, run, stop, wait bool
 	missed                         time.Duration
-	again                          string
+	again                          []string
+	skip                           string
 }
 
 // NewJobs returns the command "tenure jobs".
@@ -65,6 +67,7 @@ func NewJobs(c *cli.Flags) *cobra.Command {
   tenure jobs --check --missed 1h
   tenure jobs backup --run --wait
   tenure jobs backup --run --again 2026-12-21
+  tenure jobs invoice --skip 2026-12-21 --reason "no data"
   tenure jobs mailing --stop --reason "wrong text"
   tenure jobs old-report --delete --yes`,
 		RunE: func(cmd *cobra.Command, args []string) error {
@@ -72,7 +75,7 @@ func NewJobs(c *cli.Flags) *cobra.Command {
 				return cli.Usage(cmd, "%w", err)
 			}
 			f.HandlesSignals = f.run
-			st, url, err := f.OpenToReadOr(cmd, f.delete || f.run || f.stop)
+			st, url, err := f.OpenToReadOr(cmd, f.delete || f.run || f.stop || f.skip != "")
 			if err != nil {
 				return err
 			}
@@ -83,6 +86,8 @@ func NewJobs(c *cli.Flags) *cobra.Command {
 				err = f.remove(cmd, st, args[0])
 			case f.run:
 				err = f.request(cmd, st, args[0])
+			case f.skip != "":
+				err = f.skipTimes(cmd, st, args[0])
 			case f.stop:
 				err = f.stopRuns(cmd, st, args[0])
 			default:
@@ -98,10 +103,11 @@ func NewJobs(c *cli.Flags) *cobra.Command {
 	cmd.Flags().DurationVar(&f.missed, "missed", 0, "with --check: also fail if a run was missed within this period")
 	cmd.Flags().BoolVar(&f.delete, "delete", false, "delete the job NAME with all its records")
 	cmd.Flags().BoolVar(&f.run, "run", false, "make a live replica of \"tenure cron\" run the job NAME now")
-	cmd.Flags().StringVar(&f.again, "again", "", "with --run: run for this past scheduled `time`, such as a missed one")
+	cmd.Flags().StringArrayVar(&f.again, "again", nil, "with --run: run for this past scheduled `time`; repeat the flag for a backfill, which implies --wait")
+	cmd.Flags().StringVar(&f.skip, "skip", "", "give up the outstanding times of the job NAME, up to and including this `time`")
 	cmd.Flags().BoolVar(&f.wait, "wait", false, "with --run: wait for the result; exit code 6 unless the run succeeds")
 	cmd.Flags().BoolVar(&f.stop, "stop", false, "stop the current run of the job NAME, and cancel its retries")
-	cmd.Flags().StringVar(&f.Reason, "reason", "", "with --stop: reason to store in the run's record")
+	cmd.Flags().StringVar(&f.Reason, "reason", "", "with --stop or --skip: reason to keep in the store")
 	f.AddYes(cmd)
 	return cmd
 }
@@ -117,23 +123,26 @@ func (f *jobsFlags) checkUsage(args []string) error {
 			return err
 		}
 	}
-	confirms := f.delete || f.stop
+	skip := f.skip != ""
+	confirms := f.delete || f.stop || skip
 	for _, rule := range []struct {
 		given, requires bool
 		mistake         string
 	}{
 		{f.stop, !f.run && !f.delete && !f.check, "want only one of --stop, --run, --delete and --check"},
 		{f.stop, named, "--stop needs the name of a job"},
-		{f.Reason != "", f.stop, "--reason needs --stop"},
+		{skip, !f.stop && !f.run && !f.delete && !f.check, "want only one of --skip, --stop, --run, --delete and --check"},
+		{skip, named, "--skip needs the name of a job"},
+		{f.Reason != "", f.stop || skip, "--reason needs --stop or --skip"},
 		{f.run, !f.delete && !f.check, "want only one of --run, --delete and --check"},
 		{f.run, named, "--run needs the name of a job"},
 		{f.missed != 0, f.missed > 0, fmt.Sprintf("invalid --missed %v: want a duration such as 1h", f.missed)},
 		{f.missed != 0, f.check, "--missed needs --check"},
-		{f.again != "", f.run, "--again needs --run"},
+		{len(f.again) > 0, f.run, "--again needs --run"},
 		{f.wait, f.run, "--wait needs --run"},
 		{f.delete, !f.check, "want --delete or --check, and not both"},
 		{f.delete, named, "--delete needs the name of a job"},
-		{f.Yes, confirms, "--yes needs --delete or --stop: nothing else asks for confirmation"},
+		{f.Yes, confirms, "--yes needs --delete, --stop or --skip: nothing else asks for confirmation"},
 	} {
 		if rule.given && !rule.requires {
 			return errors.New(rule.mistake)
@@ -264,4 +273,6 @@ func (f *jobsFlags) printReport(cmd *cobra.Command, r *jobsReport, named bool) (
 	return cmp.Or(printJobNotes(out, r.jobs, max(f.missed, snapshot.RecentMiss)), printJobWaits(cmd, r.waits, r.jobs))
 }
 
-func needsOperator(j once.Job) bool { return j.Failed() || j.Late || j.Unattended || j.Diverged }
+func needsOperator(j once.Job) bool {
+	return j.Failed() || j.Blocked != "" || j.Late || j.Unattended || j.Diverged
+}

@@ -11,13 +11,16 @@ import (
 	"github.com/tenure-go/tenure/once"
 )
 
-// printJobNotes prints the notes below the job table: one line for each job that has lost a run or missed one within the last period,
-// for each replica that rejected a crontab reload, and for each difference between the replicas' crontabs.
+// printJobNotes prints the notes below the job table: one line for each job that has a backlog, has lost a run or has missed one within
+// the last period, for each replica that rejected a crontab reload, and for each difference between the replicas' crontabs.
 func printJobNotes(w io.Writer, jobs []once.Job, period time.Duration) error {
 	var missed, ofReplicas []string
 	differing := map[string][]string{} // job names by difference; one changed variable affects a whole crontab
 	for _, j := range jobs {
-		if advice := snapshot.LostAdvice(j); advice != "" {
+		if text := backlogText(j); text != "" {
+			missed = append(missed, cli.Plain(j.Name)+": "+text)
+		}
+		if advice := snapshot.LostAdvice(j); advice != "" && j.Blocked == "" {
 			missed = append(missed, cli.Plain(j.Name+": "+advice))
 		}
 		if snapshot.MissedWithin(j, period) && !j.Late {

@@ -102,6 +102,9 @@ func printJob(w io.Writer, j once.Job, left []unstopped.Work, drains *store.List
 		t.add("paused:    " + text)
 	}
 	t.add("schedule:  " + scheduleText(j))
+	if j.InOrder > 0 {
+		t.add(fmt.Sprintf("in order:  %s; the limit is %d", owedText(j), j.InOrder))
+	}
 	t.add("next:      " + moment(j.Next))
 	t.add("times:     " + zoneText(j))
 	if pace.Runs > 0 {
@@ -140,7 +143,7 @@ func pauseText(pause keyspace.Control) string {
 // is kept longer than the records around it.
 func skipsTimes(j once.Job, before, after once.Record) bool {
 	zone, err := time.LoadLocation(j.Zone)
-	if err != nil || before.ByHand || after.ByHand || before.State == once.Done && len(before.Earlier()) == 0 {
+	if err != nil || before.ByHand || after.ByHand || before.State == skipped || before.State == once.Done && len(before.Earlier()) == 0 {
 		return false
 	}
 	s, err := once.Parse(j.Schedule, zone)
@@ -209,12 +212,16 @@ func sourceText(s once.Source) (text string) {
 	return text
 }
 
-// missed is the pseudo-state that the timeline function gives to a scheduled time without a run.
-const missed once.State = "missed"
+// The timeline function gives these pseudo-states to scheduled times without a run.
+const (
+	missed      once.State = "missed"
+	outstanding once.State = "outstanding"
+	skipped     once.State = "skipped"
+)
 
-// timeline returns a job's runs and missed times in chronological order.
+// timeline returns a job's runs and its missed, skipped and outstanding times in chronological order.
 func timeline(j once.Job) []once.Record {
-	all := slices.Clone(j.Runs)
+	all := slices.Concat(j.Runs, orderRows(j))
 	for _, at := range snapshot.MissedTimes(j) {
 		all = append(all, once.Record{At: at, State: missed, Error: j.WhyMissed(at)})
 	}
@@ -228,7 +235,8 @@ func stateText(j once.Job, left []unstopped.Work) string {
 		word  string
 		holds bool
 	}{
-		{"failed", j.Failed()}, {"late", j.Late}, {"retrying", snapshot.Retrying(j)}, {"running", j.Last != nil && j.Last.State == once.Running},
+		{"failed", j.Failed()}, {"blocked", j.Blocked != ""}, {"late", j.Late},
+		{"retrying", snapshot.Retrying(j)}, {"running", j.Last != nil && j.Last.State == once.Running},
 		{"paused", j.Paused}, {"no-replica", snapshot.NeedsReplicas(j) && len(j.Replicas) == 0}, {"retired", j.Retired}, {"unreadable", j.Err != nil},
 		{"unstopped", len(unstopped.Of(left, j.Name)) > 0}, {"outdated", len(j.Refused) > 0},
 		{"unattended", j.Unattended}, {"differs", j.Difference != "" && !j.Diverged}, {"diverged", j.Diverged},
@@ -305,6 +313,9 @@ func jobNote(j once.Job, left []unstopped.Work) string {
 	note := "job " + stateText(j, left) + dueText(j)
 	if r := j.LastEnded; r != nil {
 		note += fmt.Sprintf("; run for %s on %s: %s", moment(r.At), hostOf(*r), resultText(*r))
+	}
+	if text := backlogText(j); text != "" {
+		note += "; " + text
 	}
 	return note
 }

@@ -43,7 +43,7 @@ func (p *period) Set(text string) error {
 // plan validates the flags that say when CMD runs, and returns the resulting plan. given reports whether a flag was set on the command
 // line.
 func (f *onceFlags) plan(given func(flag string) bool, now time.Time) (p plan, err error) {
-	byHand := f.now || given("again")
+	byHand := f.byHand()
 	switch {
 	case given("schedule") && given("every"), !given("schedule") && !given("every") && !byHand:
 		return p, errors.New(`want --schedule "0 3 * * *" or --every 1h, and not both; a manual run needs only --now`)
@@ -69,12 +69,15 @@ func (f *onceFlags) plan(given func(flag string) bool, now time.Time) (p plan, e
 			p.warning = cmp.Or(p.warning, warnOtherZone(f.line, p, jobopt.SystemZone(), now))
 		}
 	}
-	if given("again") {
-		if _, err := jobopt.ParseTime(f.again); err != nil {
+	for _, text := range f.again {
+		if _, err := jobopt.ParseTime(text); err != nil {
 			return p, err
 		}
 	}
-	return p, nil
+	if byHand {
+		return p, nil
+	}
+	return p, f.job.CheckSchedule(p.schedule)
 }
 
 // zonePlan returns a plan without a schedule. Its time zone comes from --time-zone, CRON_TZ or the local zone, in that order.

@@ -80,12 +80,13 @@ func TestHistoryNotesAKillAfterADepose(t *testing.T) {
 func TestACommandInheritsTheScheduledTimeOfItsJob(t *testing.T) {
 	t.Setenv("TENURE_TRIES", "2")
 	t.Setenv("TENURE_SCHEDULED", "outer")
+	t.Setenv("TENURE_PREVIOUS", "before")
 	t.Setenv("TENURE_AGENT", "socket")
 	for _, flags := range []string{"", "--slots 1", "--shards 1"} {
 		simulate(t, func(w *world) {
 			a := w.start("a", flags)
 			w.pass(3 * time.Second) // a new group waits for more members
-			w.equal(a.last("sleep").env("SCHEDULED AGENT TRIES"), "outer socket")
+			w.equal(a.last("sleep").env("SCHEDULED PREVIOUS AGENT TRIES"), "outer before socket")
 		})
 	}
 }

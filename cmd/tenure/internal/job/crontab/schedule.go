@@ -79,6 +79,9 @@ func (p *parser) schedules() {
 			badTZ = ""
 		}
 		s, err := p.schedule(j, in)
+		if err == nil {
+			err = j.CheckSchedule(s)
+		}
 		switch {
 		case errors.Is(err, cronfields.ErrNoDay):
 			p.warn(j.Line, "the job never runs, because its schedule %v", cronfields.ErrNoDay)

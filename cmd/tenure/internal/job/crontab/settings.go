@@ -74,10 +74,16 @@ func (p *parser) ignoredOptions() {
 // MarkIgnored marks the flags that have no effect on any of the jobs. flags may come from a comment or from the command line.
 func MarkIgnored(flags *pflag.FlagSet, jobs ...Job) {
 	var options []jobopt.Options
-	onlyPeriods := len(jobs) > 0
+	onlyPeriods, allInOrder := len(jobs) > 0, len(jobs) > 0
 	for i := range jobs {
 		options = append(options, jobs[i].Options.Options)
 		onlyPeriods = onlyPeriods && jobs[i].hasPeriod()
+		allInOrder = allInOrder && jobs[i].InOrder > 0
+	}
+	for name, off := range map[string]string{"catch-up": "false", "wait-timeout": "0s"} {
+		if allInOrder && flags.Lookup(name).Value.String() != off {
+			cli.MarkIgnored(flags, "with --in-order, which runs every time, however late; leave it out", name)
+		}
 	}
 	jobopt.MarkIgnored(flags, options...)
 	if onlyPeriods && flags.Lookup("time-zone").Value.String() != "UTC" {
@@ -129,7 +135,7 @@ var dispatcher = lazyRegexp(`\b(schedule[:/]run|tasks:run)\b`)
 func (p *parser) dispatchers() {
 	p.keep(func(j *Job) error {
 		detached := j.Background && strings.HasSuffix(strings.TrimSpace(j.Command), "&")
-		if name := dispatcher().FindString(j.Command); name != "" && !j.Overlap && !detached && j.OnMissed == "" {
+		if name := dispatcher().FindString(j.Command); name != "" && !j.Overlap && j.InOrder == 0 && !detached && j.OnMissed == "" {
 			p.warn(j.Line, `while one task of %s is running, the tasks of later minutes are skipped; `+
 				`write "# tenure: --overlap" above the job, or get notified with --on-missed`, name)
 		}

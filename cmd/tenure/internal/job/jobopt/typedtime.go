@@ -13,7 +13,9 @@ type TypedTime struct {
 }
 
 // ParseTime parses the value of --again: a date, optionally followed by a time with or without seconds, and a UTC offset.
-func ParseTime(text string) (TypedTime, error) {
+func ParseTime(text string) (TypedTime, error) { return parseTime("--again", text) }
+
+func parseTime(flag, text string) (TypedTime, error) {
 	clean := strings.Join(strings.Fields(strings.ToUpper(text)), " ")
 	if t, err := time.Parse(time.DateOnly, clean); err == nil {
 		return TypedTime{value: t}, nil
@@ -25,7 +27,7 @@ func ParseTime(text string) (TypedTime, error) {
 			}
 		}
 	}
-	return TypedTime{}, fmt.Errorf(`invalid --again %q: want a time such as "2026-12-21 03:00", 2026-12-21T03:00:00Z or 2026-12-21`, text)
+	return TypedTime{}, fmt.Errorf(`invalid %s %q: want a time such as "2026-12-21 03:00", 2026-12-21T03:00:00Z or 2026-12-21`, flag, text)
 }
 
 // instants returns the first and last instants at which clocks in zone show a given wall-clock time. That time is passed in local, as if it
