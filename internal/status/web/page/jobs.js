@@ -91,7 +91,7 @@ function backlog(j) {
     node("p", "", clock(from, true), to !== from && node("span", "", " to ", clock(to, true)), reason && node("span", "", ": ", named(reason))));
   return [
     node("h3", "", "In order"), node("p", "", j.owed ? owed(j) : "No time is outstanding."),
-    ...times.map((at) => node("p", "outstanding", clock(at, true))), j.owed > times.length && node("p", "dim", "and later ones"),
+    ...times.map((at) => node("p", "", clock(at, true))), j.owed > times.length && node("p", "dim", "and later ones"),
     skipped.length && node("h3", "", "Skipped"), ...skipped,
   ];
 }

@@ -124,7 +124,6 @@ func TestLastRunOfBacklogIsDone(t *testing.T) {
 	})
 }
 
-// The grace period that lets an earlier run record its result must not cut a later run short.
 func TestShutdownWaitsForLaterRunOfBacklog(t *testing.T) {
 	inWorld(t, func(w *world) {
 		a := w.agent()

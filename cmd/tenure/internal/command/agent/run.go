@@ -140,7 +140,7 @@ func (j *jobCall) cancelAfterClient() {
 		case <-wanted.Done():
 			retry.Sleep(j.doCtx, recordGrace)
 			j.cancel(context.Cause(j.clientCtx))
-		case <-recorded:
+		case <-recorded: // otherwise a backlog would keep one goroutine for each run
 		case <-j.doCtx.Done():
 		}
 	})
