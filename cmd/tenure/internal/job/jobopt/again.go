@@ -34,6 +34,10 @@ func (a Again) Time(ctx context.Context, st store.Store, name string) (time.Time
 	if err != nil && !errors.Is(err, once.ErrNoJob) && !errors.Is(err, tenure.ErrCorrupt) {
 		return time.Time{}, err
 	}
+	return a.timeOf(job)
+}
+
+func (a Again) timeOf(job once.Job) (time.Time, error) {
 	a = a.withScheduleOf(job)
 	text, zone := once.Describe(a.Schedule)
 	a.recorded, a.isStored = recordedTimes(job), text == job.Schedule && zone == job.Zone
@@ -47,7 +51,7 @@ func (a Again) Time(ctx context.Context, st store.Store, name string) (time.Time
 // recordedTimes returns the sorted times that the job is known to have had, under its current schedule or an earlier one. It omits covered
 // times, because another time's run has done their work.
 func recordedTimes(job once.Job) []time.Time {
-	times := append(slices.Clone(job.Missed), job.LastMissed)
+	times := append(slices.Concat(job.Missed, job.Outstanding), job.LastMissed)
 	for _, r := range job.Runs {
 		unscheduled := r.ByHand && r.Began.Sub(r.At) < time.Second // such a run has its own start as its time
 		if !unscheduled && r.State != once.Covered {

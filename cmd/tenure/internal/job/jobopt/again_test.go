@@ -115,3 +115,13 @@ func TestAgainWithADateAfterAChangeOfSchedule(t *testing.T) {
 		})
 	}
 }
+
+func TestAgainFindsAnOutstandingTimeOfAnEarlierSchedule(t *testing.T) {
+	owed := time.Date(2000, 1, 2, 3, 0, 0, 0, time.UTC)
+	job := once.Job{Schedule: "0 4 * * *", Zone: "UTC", Outstanding: []time.Time{owed}}
+	for _, text := range []string{"2000-01-02", "2000-01-02 03:00"} {
+		if at, err := (Again{Text: text, Zone: time.UTC}).timeOf(job); err != nil || !at.Equal(owed) {
+			t.Errorf("%s: got %v, %v; want %v", text, at, err, owed)
+		}
+	}
+}
