@@ -155,6 +155,9 @@ func (c *call) carryOver(ctx context.Context, p *spec, now time.Time) error {
 		why := "the schedule was changed before this time, and changed again before the job had run"
 		p.Gaps = p.Gaps.with(gap{From: dropped, To: dropped, Why: head(why, detailOf(c.st).text)}, c.schedule, detailOf(c.st).gaps)
 	}
+	if k.ledger != nil { // it accounts for all times since its start
+		p.Missed = slices.DeleteFunc(p.Missed, k.ledger.Start.Before)
+	}
 	p.Missed = last(slices.CompactFunc(p.Missed, time.Time.Equal), maxNoted)
 	return nil
 }
