@@ -98,7 +98,7 @@ func TestAgainWithADateAfterAChangeOfSchedule(t *testing.T) {
 					if err := errors.Join(badTime, err); err != nil {
 						t.Fatal(err)
 					}
-					time.Sleep(time.Until(at)) //nolint:forbidigo // virtual time
+					time.Sleep(time.Until(at)) // virtual time
 					if _, err := once.Do(t.Context(), st, "job", s, func(context.Context, once.Run) error { return nil }, once.Options{Warn: func(error) {}}); err != nil {
 						t.Fatal(err)
 					}
