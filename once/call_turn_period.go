@@ -62,13 +62,3 @@ func (t *turn) isDisputed(stored spec, own plan, r Record) bool {
 	}
 	return stored.Format != 0 && disputed || t.replicas != nil && t.replicas.disputes(t.job, r.Began)
 }
-
-// isClosest reports whether at, which is one of the times of s, is closer to other than the rest of them.
-func isClosest(s Schedule, at, other time.Time) bool {
-	mirrored := other.Add(other.Sub(at)) // as far from other as at is, on the opposite side
-	if other.Before(at) {
-		return s.Next(mirrored).Equal(at)
-	}
-	next := s.Next(at)
-	return next.IsZero() || next.After(mirrored)
-}

@@ -99,6 +99,9 @@ func (k *keeper) step(known *ledger) error {
 			k.call(head, triggerWanted)
 		}
 	case j.Blocked == "" && !r.ByHand, !r.ByHand && (r.unclosed || r.isUnfinished()):
+		if keys.runFor(l.Settled).Member == k.opts.Member.ID { // we are working through a backlog, which the poller must not slow down
+			signal(k.poller.hurry)
+		}
 		k.call(head, triggerWanted)
 	case r.isUnsuccessful() && !r.ByHand && !head.Equal(k.tried):
 		k.call(head, triggerRecent)

@@ -41,7 +41,7 @@ func onDayOne(clock string) time.Time {
 	return t
 }
 
-func sleepUntil(clock string) { time.Sleep(time.Until(onDayOne(clock))) }
+func sleepUntil(clock string) { pass(time.Until(onDayOne(clock))) }
 
 func (b *billing) work(_ context.Context, r once.Run) error {
 	b.mu.Lock()

@@ -120,27 +120,3 @@ func (k *jobKeys) horizon(runs []storedRun) (t time.Time) {
 	}
 	return t
 }
-
-// timesBetween returns the last n times of s in the open interval (from, until). Its cost does not depend on how long ago the interval
-// begins.
-func timesBetween(s Schedule, from, until time.Time, n int) (found []time.Time) {
-	from = later(from, until.Add(-schedule.MaxLookBack))
-	span := until.Sub(from)
-	back := span
-	for t, i := s.Next(until), 0; !t.IsZero() && i < 2; i++ {
-		next := s.Next(t)
-		if interval := next.Sub(t); interval > 0 && interval < back/time.Duration(n+1) {
-			back = interval * time.Duration(n+1)
-		}
-		t = next
-	}
-	for ; ; back = min(2*back, span) {
-		found = found[:0]
-		for t := s.Next(until.Add(-back)); !t.IsZero() && t.Before(until); t = s.Next(t) {
-			found = append(found, t.UTC())
-		}
-		if len(found) >= n || back >= span {
-			return last(found, n)
-		}
-	}
-}
