@@ -65,9 +65,10 @@ func (t *turn) keepOrder(js jobState) (o orderedRun, err error) {
 		}
 	}
 	if isHead {
-		if l.Begun = head; l.Settled.After(l.Start) {
-			o.previous = l.Settled
-		}
+		l.Begun = head
+	}
+	if isHead && l.Settled.After(l.Start) {
+		o.previous = l.Settled
 	}
 	o.tx.Then = []store.Op{store.Put(key, keyspace.Encode(l), store.NoLease)}
 	return o, err
@@ -116,25 +117,27 @@ func (t *turn) endOrder(js jobState, l *ledger, o orderedRun) orderedRun {
 	return o
 }
 
-// previousTime returns Run.Previous. That is the schedule's time before the run's, unless the schedule was not in effect then. In that case
+// previousTime returns Run.Previous. That is the schedule's time before the run's, unless another schedule was in effect then. In that case
 // it is the last time that the job has had, so that the periods of the two schedules neither overlap nor leave a gap.
-func (t *turn) previousTime(js jobState) (previous time.Time) {
-	s, inEffect := t.schedule, js.spec.Format != 0
+func (t *turn) previousTime(js jobState) time.Time {
+	stored := js.spec
+	s := t.schedule
+	if t.byHand {
+		s, _ = stored.schedule()
+	}
+	if t.byHand && stored.hasTimeList() && t.opts.private.Schedule != nil {
+		s = t.opts.private.Schedule
+	}
 	if s == nil {
-		s, _ = js.spec.schedule() // without a schedule, only the records are left
-	} else {
-		inEffect = inEffect && js.spec.agrees(s, t.opts.Clock())
+		return time.Time{}
 	}
-	if s != nil {
-		if at, _, err := schedule.Latest(s, t.at.Add(-time.Nanosecond).In(t.opts.Clock().Location())); err == nil {
-			previous = at.UTC()
-		}
-	}
-	if inEffect && !previous.Before(js.spec.Since) && !previous.IsZero() {
-		return previous
+	previous, _, _ := schedule.Latest(s, t.at.Add(-time.Nanosecond).In(t.opts.Clock().Location())) // zero if there is none
+	replaces := stored.Format != 0 && !t.byHand && !stored.agrees(s, t.opts.Clock())
+	if !replaces && (stored.Was.Text == "" || !previous.Before(stored.Since)) {
+		return previous.UTC()
 	}
 	var known time.Time
-	for _, at := range js.spec.Missed {
+	for _, at := range stored.Missed {
 		if at.Before(t.at) {
 			known = later(known, at)
 		}
@@ -142,14 +145,14 @@ func (t *turn) previousTime(js jobState) (previous time.Time) {
 	for _, e := range js.scheduled {
 		if at := timeOf(e); at.After(known) && at.Before(t.at) {
 			r, err := decode(t.job, e)
-			backfilled := t.byHand && r.ByHand && s != nil && hasTime(s, at) // a backfill may leave out times
+			backfilled := t.byHand && r.ByHand && hasTime(s, at) // a backfill may leave out times
 			if err == nil && !backfilled && r.marks.CoveredBy != t.job {
 				known = at
 			}
 		}
 	}
 	if known.IsZero() {
-		return previous
+		return previous.UTC()
 	}
 	return known
 }

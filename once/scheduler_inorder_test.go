@@ -369,6 +369,13 @@ func TestInOrder(t *testing.T) {
 		"Do with two schedules": {play: func(b *billing) {
 			b.mustDo("00:10", "00:20", "01:10", "01:20", "02:10", "02:20", "03:20")
 		}, runs: "00:10 01:10 02:10 03:20"},
+		"periods after a backfill": {func(b *billing) {
+			b.inOrder = 0
+			sleepUntil("02:00")
+			_, err := once.Again(b.t.Context(), b.st, "shop/invoice", onDayOne("00:10"), b.work, once.Options{})
+			noError(b.t, err)
+			b.mustDo("03:10")
+		}, "00:10 03:10", "", "00:00-00:10 02:10-03:10"}, // the first run knows no schedule
 		"periods without the order": {func(b *billing) {
 			b.inOrder = 0
 			b.serve("10", "01:30")

@@ -49,11 +49,13 @@ func (k *jobKeys) setOwed(j *Job, now time.Time) {
 	if j.LastMissed.After(l.Start) {
 		j.LastMissed = slices.MaxFunc(append(slices.Clone(j.Missed), time.Time{}), time.Time.Compare)
 	}
-	if j.Late = false; j.Retired {
+	j.Late = false
+	if j.Retired {
 		return
 	}
 	head := l.head()
-	if j.Next, j.Due = l.Next(now), head; j.Owed == 0 {
+	j.Next, j.Due = l.Next(now), head
+	if j.Owed == 0 {
 		return
 	}
 	j.again, j.skip = jobrecord.AgainCommand(k.name, head, k.hasScheduler()), jobrecord.SkipCommand(k.name, head)
@@ -61,9 +63,9 @@ func (k *jobKeys) setOwed(j *Job, now time.Time) {
 	case r.State == Running, r.isUnsuccessful() && !j.RetryAt.IsZero():
 		j.Due = l.after(head)
 	case r.State == Failed:
-		j.Blocked = "its run has failed"
+		j.Blocked = jobrecord.BlockedByRun + "has failed"
 	case r.State == Lost:
-		j.Blocked = "its run was lost, and may have done its work"
+		j.Blocked = jobrecord.BlockedByRun + "was lost, and may have done its work"
 	case r.State == Covered:
 		j.Blocked = "a host that ignores the order has run it under another name or schedule"
 	case !head.After(later(k.spec.Trimmed, k.horizon(k.runs))):
@@ -117,7 +119,8 @@ func (j Job) blockage() string {
 // takeBlock is like take, for a blocked job. It reports the block once for each time that the job is blocked at.
 func (c *claim) takeBlock(ctx context.Context, k *jobKeys, j Job) (Missed, error) {
 	p := k.spec
-	if c.blockID = cmp.Or(c.blockID, rand.Text()[:8]); p.Reporter != c.blockID { // otherwise our earlier commit succeeded, but its reply was lost
+	c.blockID = cmp.Or(c.blockID, rand.Text()[:8])
+	if p.Reporter != c.blockID { // otherwise our earlier commit succeeded, but its reply was lost
 		p.Blocked, p.Reporter = j.Outstanding[0], c.blockID
 		if err := c.commit(ctx, k, p); err != nil {
 			return Missed{}, err

@@ -1,6 +1,10 @@
 package memberapi
 
-import "github.com/tenure-go/tenure/store"
+import (
+	"time"
+
+	"github.com/tenure-go/tenure/store"
+)
 
 // Call holds the private settings of once.Do, once.Now and once.Again. Its functions may be nil, and must not block.
 type Call struct {
@@ -12,6 +16,8 @@ type Call struct {
 	// Due is called after each poll with whether the run is ready to start: no host has started it, and neither an operator's order nor
 	// another run is blocking it.
 	Due func(bool)
+	// Schedule, if not nil, gives a manual run its previous time if the store has no schedule.
+	Schedule interface{ Next(time.Time) time.Time }
 }
 
 // Scheduler holds the private settings of a once.Scheduler. Each field may be nil.

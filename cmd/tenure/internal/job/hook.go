@@ -67,7 +67,7 @@ func (e *Executor) Missed(ctx context.Context, j Job, m once.Missed) {
 	r := once.Record{At: m.Times[len(m.Times)-1], State: "missed", Error: m.Reason}
 	if m.Blocked {
 		r.At, r.State = m.Times[0], "blocked"
-		if byRun := strings.Contains(m.Reason, ", because its run "); line == "" && !byRun { // "has failed" or "was lost"
+		if byRun := strings.Contains(m.Reason, "because "+jobrecord.BlockedByRun); line == "" && !byRun {
 			flag, line = "--on-failure", j.OnFailure
 		}
 	}

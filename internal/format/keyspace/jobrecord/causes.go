@@ -29,6 +29,9 @@ func SkipCommand(job string, at time.Time) string {
 	return name.Command("tenure jobs", job, "--skip", Stamp(at))
 }
 
+// BlockedByRun begins the cause of a block if a run has failed or was lost, which its own hook reports.
+const BlockedByRun = "its run "
+
 // MaxBacklog is the highest limit on a job's outstanding times. Each reader of the job counts them.
 const MaxBacklog = 100_000
 
