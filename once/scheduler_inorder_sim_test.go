@@ -77,16 +77,17 @@ func TestAYearInOrderRunsEachTimeOnce(t *testing.T) {
 			var err error
 			y.berlin, err = time.LoadLocation("Europe/Berlin")
 			noError(t, err)
-			y.run()
+			y.run(round.Size(36, 12))
 		})
 	})
 }
 
-func (y *ledgerYear) run() {
+// run plays a year whose outages last up to the given number of days.
+func (y *ledgerYear) run(days int) {
 	born, release := time.Now(), 0
 	y.serve(release, 0)
 	for time.Since(born) < 366*24*time.Hour {
-		pass(time.Duration(y.random.IntN(round.Size(36, 12)*24)) * time.Hour)
+		pass(time.Duration(y.random.IntN(days*24)) * time.Hour)
 		if y.random.IntN(2) == 0 { // come back just before a time
 			pass(time.Until(y.schedule(release).Next(time.Now().Add(time.Minute))) - 30*time.Second)
 		}

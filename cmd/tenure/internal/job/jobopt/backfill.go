@@ -23,7 +23,8 @@ func (a Again) Times(ctx context.Context, st store.Store, name string, texts []s
 	times := make([]time.Time, len(texts))
 	for i, text := range texts {
 		a.Text = text
-		if times[i], err = a.Time(ctx, st, name); err != nil {
+		times[i], err = a.Time(ctx, st, name)
+		if err != nil {
 			return nil, err
 		}
 		// Once the oldest outstanding time has succeeded, the job runs the later ones by itself. A request would run them a second time.
