@@ -12,6 +12,7 @@ import (
 
 	"github.com/tenure-go/tenure"
 	"github.com/tenure-go/tenure/cmd/tenure/internal/cli"
+	"github.com/tenure-go/tenure/internal/format/keyspace"
 	"github.com/tenure-go/tenure/internal/testenv"
 	"github.com/tenure-go/tenure/once"
 	"github.com/tenure-go/tenure/store"
@@ -59,6 +60,7 @@ func TestInvoicesGuide(t *testing.T) {
 				}
 			}
 
+			testenv.Eventually(t, "the end of the failed run's term", func() bool { return !slices.Contains(w.keys(), keyspace.SeatKey(job)) })
 			w.write("fixed", "")
 			now := time.Now()
 			w.bash(c.unblock).expect(0)
