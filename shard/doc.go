@@ -24,6 +24,7 @@
 //
 //   - [Options.Count] makes numbered shards. A hash assigns each key to one of them.
 //   - [Options.Names] makes one shard for each name. You can add and remove names while the members run.
+//   - [Options.List] gets the names from your function, such as a query of a table, and follows their changes.
 //   - [Options.Slots] lets a limited number of members work at a time. The others wait in line.
 //
 // # Routing requests

@@ -28,7 +28,7 @@ func (h *holder) keyTx(leaving bool) store.Tx {
 func (h *holder) putKey(leaving bool, n notices) store.Op {
 	return store.Put(h.key, encodeMember(memberRecord{
 		ID: h.m.ID(), Endpoint: h.Endpoint, Weight: h.opts.Weight, Max: h.opts.Max, Leaving: leaving,
-		Level: featureLevel, Slots: h.opts.Slots > 0, Stuck: n.stuck, Crashing: n.crashing,
+		Level: featureLevel, Slots: h.opts.Slots > 0, List: h.opts.List != nil, Stuck: n.stuck, Crashing: n.crashing,
 	}), h.session.Lease)
 }
 

@@ -31,20 +31,35 @@ type planner struct {
 	wait     store.Revision // revision of our last commit; the watch must reach it before the next decision
 	full     bool           // the warning that the store is full was already sent
 
+	// listInDoubt is true if an update of the list got no reply, and may still take effect. The next list is then stored even if it is
+	// unchanged, so that the late update fails. Only followList uses this field.
+	listInDoubt bool
+
 	mu      sync.Mutex
 	paused  bool
 	pauseAt store.Revision // revision at which paused was read
 }
 
 // plan is the function that runs while this member leads the group's election. It returns as soon as the term ends, so a leaving member can
-// hand over the planner role while its own shards are still stopping.
+// hand over the planner role while its own shards are still stopping. It fails only if Options.List keeps failing.
 func (r *runner) plan(ctx context.Context, t tenure.Term) error {
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
 	p := &planner{runner: r, term: t, pauseKey: keyspace.PauseKey(r.group)}
 	p.pace = newPace(r.opts, r.Store.Capabilities(), r.maxOps()-1) // the pause takes one condition
 	var wg sync.WaitGroup
 	defer wg.Wait()
 	wg.Go(func() { p.followPause(ctx) })
 	wg.Go(func() { p.audit(ctx) })
+	listed := make(chan error, 1)
+	if r.opts.List == nil {
+		listed <- nil
+	} else {
+		wg.Go(func() { // a slow List must not delay assignments
+			listed <- p.followList(ctx)
+			cancel()
+		})
+	}
 	pauses := r.pauses()
 	for ctx.Err() == nil {
 		tx, version, again := p.decide()
@@ -62,16 +77,13 @@ func (r *runner) plan(ctx context.Context, t tenure.Term) error {
 		case <-ctx.Done():
 		}
 	}
-	return nil
+	return <-listed
 }
 
 // decide returns the next transaction, which may be empty, and the mirror version that it is based on. The channel again fires when the
 // planner should decide once more, even if nothing has changed in the store.
 func (p *planner) decide() (tx store.Tx, version int, again <-chan time.Time) {
-	p.mu.Lock()
-	paused := p.paused
-	p.mu.Unlock()
-	m := p.mirror
+	paused, m := p.isPaused(), p.mirror
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	s := m.state
@@ -123,6 +135,12 @@ func (p *planner) report(ctx context.Context, err error) {
 		p.full = true
 		p.warn("some shards have no holder, because the store is full", err)
 	}
+}
+
+func (p *planner) isPaused() bool {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	return p.paused
 }
 
 func (p *planner) setPaused(paused bool, rev store.Revision) {

@@ -16,6 +16,7 @@ import (
 	"github.com/tenure-go/tenure/internal/election/failover"
 	"github.com/tenure-go/tenure/internal/election/memberapi"
 	"github.com/tenure-go/tenure/internal/election/protocol"
+	"github.com/tenure-go/tenure/internal/election/warn"
 	"github.com/tenure-go/tenure/internal/format/keyspace"
 	"github.com/tenure-go/tenure/store"
 )
@@ -34,12 +35,24 @@ type lossError struct{ error }
 
 func (e lossError) Unwrap() []error { return []error{e.error, ErrSpecDiffers} }
 
-// Options are the settings of [Run]. Set Count, Names or Slots.
+// Options are the settings of [Run]. Set Count, Names, List or Slots.
 type Options struct {
 	// Count and Names are as in [Spec]. The first member stores them. After that the stored values apply, and a member with different
 	// values gets the warning [ErrSpecDiffers]. Use [Set] to change them.
 	Count int
 	Names []string
+	// List supplies the names of the shards, for example from a table of tenants. One member, the planner, calls it every 5 s and stores
+	// the result, which replaces any change by [Set] or [Change]. The order of the names doesn't matter. An empty result stops all shards.
+	// A former planner cannot store its list, and the list doesn't change while the group is paused. A missing group is created only once
+	// List has succeeded.
+	//
+	// If List fails, panics, takes more than 30 s, or returns invalid, duplicate or too many names, the shards stay as they are, and Warn
+	// gets the error. After 30 s of failures, the planner's term ends as failed, and the next member tries. If List ignores its context,
+	// its result is discarded, Run doesn't call it again until it has returned, and Run may return before it.
+	//
+	// List can replace Names in a rolling deployment: a member with List takes over from a planner without it. Run refuses a group that
+	// has a count or slots.
+	List func(context.Context) ([]string, error)
 	// Slots is the number of members that may work at a time. Each member holds at most one slot, and the others wait for a
 	// free one. A group has either slots or shards.
 	//
@@ -70,13 +83,18 @@ type Options struct {
 	// [Status.Troubles] report the shard as stuck. The timeout does not free the shard: the member keeps it until the
 	// function returns, the member's lease ends, or you call [Depose]. Default 30 s.
 	DrainTimeout time.Duration
-	// Warn, if not nil, gets the problems that do not end Run: [ErrSpecDiffers], errors and panics of your function,
+	// Warn, if not nil, gets the problems that do not end Run: [ErrSpecDiffers], errors and panics of your function and of List,
 	// [tenure.ErrDrainTimeout], [tenure.ErrCorrupt], and [store.ErrTooLarge] if the store is full. It is called like the
 	// callbacks of [tenure.Trace]. The member's Logger gets the same warnings.
 	Warn func(error)
 }
 
-func (o Options) spec() Spec { return Spec{Count: cmp.Or(o.Count, o.Slots), Names: o.Names} }
+func (o Options) spec() Spec {
+	if o.List != nil {
+		return Spec{Names: []string{}} // the names are not known yet
+	}
+	return Spec{Count: cmp.Or(o.Count, o.Slots), Names: o.Names}
+}
 
 func (o Options) withDefaults() (Options, error) {
 	asksForShards := o.Count != 0 || len(o.Names) > 0 || o.Max > 1
@@ -91,6 +109,8 @@ func (o Options) withDefaults() (Options, error) {
 		return o, invalid("%d slots; give a number from 1 to %d", o.Slots, MaxCount)
 	case o.Slots > 0 && asksForShards:
 		return o, invalid("slots cannot be combined with a count, names or a maximum above 1; set only the slots")
+	case o.List != nil && (o.Count != 0 || len(o.Names) > 0 || o.Slots != 0):
+		return o, invalid("a function that lists the shards cannot be combined with a count, names or slots; set only one of them")
 	case o.Settle < 0:
 		return o, invalid("settle time of %v; it must not be negative", o.Settle)
 	case o.DrainTimeout < 0:
@@ -190,6 +210,9 @@ type runner struct {
 
 	commitLimit, readLimit retry.Limit
 
+	listing      chan struct{} // semaphore, held while Options.List runs
+	listWarnings warn.Repeats
+
 	done     chan struct{} // closed when the member has left the group
 	detached atomic.Bool   // Run has returned, but the member is still leaving in the background
 
@@ -217,7 +240,10 @@ func run(ctx context.Context, m *tenure.Member, group string, opts Options, work
 	case work == nil:
 		return invalid("nil function; pass the function to call for each shard")
 	}
-	r := &runner{Member: memberapi.MemberOf(m), m: m, group: group, opts: opts, work: work, stuck: memberapi.StuckIn(ctx), done: make(chan struct{})}
+	r := &runner{
+		Member: memberapi.MemberOf(m), m: m, group: group, opts: opts, work: work, stuck: memberapi.StuckIn(ctx),
+		listing: make(chan struct{}, 1), done: make(chan struct{}),
+	}
 	if err := checkSpec(r.Store, group, opts.spec()); err != nil {
 		return err
 	}
@@ -262,6 +288,7 @@ func (r *runner) register(ctx context.Context) error {
 
 // serve takes part in the group until ctx ends, and leaves it.
 func (r *runner) serve(ctx context.Context) error {
+	defer r.awaitList()
 	stored, err := r.create(ctx)
 	if err != nil {
 		return err
@@ -279,8 +306,8 @@ func (r *runner) serve(ctx context.Context) error {
 	return r.campaign(ctx)
 }
 
-// create creates the group if it doesn't exist, and returns the stored spec. It retries while the store is unreachable, and while a pause
-// prevents this member from lowering the number of slots.
+// create creates the group if it doesn't exist, and returns the stored spec. It retries while the store is unreachable, while
+// Options.List fails for a missing group, and while a pause prevents this member from lowering the number of slots.
 func (r *runner) create(ctx context.Context) (specRecord, error) {
 	warned := false
 	for pauses := r.pauses(); ; retry.Sleep(ctx, pauses.Next()) {
@@ -294,9 +321,14 @@ func (r *runner) create(ctx context.Context) (specRecord, error) {
 		asking, cancel := context.WithCancel(ctx)
 		stop := context.AfterFunc(session.Context(), cancel)
 		stored, err := r.enter(asking)
+		interrupted := asking.Err() != nil
 		stop()
 		cancel()
 		switch paused := errors.Is(err, tenure.ErrPaused); {
+		case isListError(err) && interrupted:
+		case isListError(err):
+			r.reportList(0, err)
+			retry.Sleep(ctx, listEvery)
 		case paused && !warned:
 			warned = true
 			r.warn("this member is waiting for the pause to end", err)
@@ -326,8 +358,16 @@ func (r *runner) campaign(ctx context.Context) error {
 	planner := opts
 	memberapi.SetPlanner(&planner)
 	var planning sync.WaitGroup
+	if r.opts.List != nil {
+		planning.Go(func() { r.claimPlanning(both) })
+	}
 	planning.Go(func() {
-		if err := r.m.Lead(both, r.group, r.plan, planner); err != nil {
+		// LeadOptions.Retry would back off. If List failed on all members, nobody would then reassign the shards of a dead member.
+		err := r.m.Lead(both, r.group, r.plan, planner)
+		for isListError(err) {
+			err = r.m.Lead(both, r.group, r.plan, planner)
+		}
+		if err != nil {
 			stop(withoutElection(err))
 		}
 	})
