@@ -12,7 +12,7 @@ import (
 	"github.com/tenure-go/tenure/store"
 )
 
-// This file gives packages shard and once, and the tenure command, access to unexported parts of a Member.
+// This file gives packages shard, once and service, and the tenure command, access to unexported parts of a Member.
 
 func init() { //nolint:gochecknoinits // package memberapi cannot import this one, and these parts are no API
 	memberapi.MemberOf = func(m any) memberapi.Member { return m.(*Member).parts() }
@@ -20,6 +20,13 @@ func init() { //nolint:gochecknoinits // package memberapi cannot import this on
 	memberapi.CheckFree = checkFree
 	memberapi.SetPlanner = func(opts any) { opts.(*LeadOptions).planner = true }
 	memberapi.SetOfGroup = func(opts any) { opts.(*LeadOptions).ofGroup = true }
+	memberapi.EndHungTerm = func(term any, cause error) bool {
+		l, ok := term.(*Leadership)
+		if ok {
+			l.resign(cause)
+		}
+		return ok
+	}
 	memberapi.SessionOf = func(term any) memberapi.Session {
 		l := term.(*Leadership)
 		return memberapi.Session{Lease: l.s.lease.ID, Context: l.s.ctx, Idle: l.setIdle, Runs: l.runs, WhyNotHeld: l.lossCause, Writer: l.s.writer}

@@ -24,11 +24,11 @@ func (m *Member) troubleTrace() *Trace {
 	log, id := m.opts.Logger, m.opts.ID
 	storeOutages := traceOf(&warn.Watcher{
 		StoreOutageBegan: func(text string, err error) {
-			log.Warn("working without the store", "member", id, "state", text, "error", err)
+			log.Warn(warn.OutageBegan, "member", id, "state", text, "error", err)
 		},
 		StoreOutageEnded: func(text string) {
 			m.failures.OutageEnded()
-			log.Warn("the outage is over", "member", id, "state", text)
+			log.Warn(warn.OutageOver, "member", id, "state", text)
 		},
 	})
 	var storeWarning warn.StoreWarning
@@ -47,7 +47,7 @@ func (m *Member) troubleTrace() *Trace {
 	}
 	waits := traceOf(&warn.Watcher{
 		WaitBegan: func(election string, d *failover.Delay) { warn.LogWait(log, id, election, d) },
-		WaitEnded: func(lasted time.Duration) { log.Warn("the wait is over", "member", id, "after", lasted) },
+		WaitEnded: func(lasted time.Duration) { log.Warn(warn.WaitOver, "member", id, "after", lasted) },
 		LostCommits: func(err error) {
 			log.Error("the store has lost commits: restored from a backup, or emptied?", "member", id, "error", failover.WithEnd(err))
 		},

@@ -2,6 +2,7 @@ package once
 
 import (
 	"bytes"
+	"cmp"
 	"crypto/sha256"
 	"encoding/json"
 	"slices"
@@ -20,9 +21,15 @@ type replicaInfo struct {
 	Member string `json:"member"`
 }
 
-func (p replicaInfo) isDrained(l *store.Listing) bool {
-	return l.Entry(keyspace.DrainKey(p.Host)) != nil || l.Entry(keyspace.DrainKey(p.Member)) != nil
+// drain returns a drain that applies to the replica, or nil.
+func (p replicaInfo) drain(l *store.Listing) (found *store.Entry) {
+	for _, key := range keyspace.JobDrainKeys(p.Member, p.Host) {
+		found = cmp.Or(l.Entry(key), found)
+	}
+	return found
 }
+
+func (p replicaInfo) isDrained(l *store.Listing) bool { return p.drain(l) != nil }
 
 // peer is an announcement: the value that a scheduler replica publishes to tell the others which jobs it has.
 type peer struct {

@@ -60,7 +60,7 @@ func (k *jobKeys) setObstacles(l *store.Listing, peers map[string]peer) {
 			continue
 		}
 		k.oldestReplica = min(cmp.Or(k.oldestReplica, p.created), p.created)
-		if drain := cmp.Or(l.Entry(keyspace.DrainKey(p.Host)), l.Entry(keyspace.DrainKey(p.Member))); drain != nil {
+		if drain := p.drain(l); drain != nil {
 			drains, k.orderSince = append(drains, drainCause(drain)), later(k.orderSince, controlIn(drain).Since)
 		} else {
 			free = true

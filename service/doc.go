@@ -10,10 +10,10 @@
 // By default, an error from work ends Run, so most services set [tenure.LeadOptions.Retry] in [Options.Lead]. Work that ignores its context
 // ends the process; see [tenure.Options.NeverExit].
 //
-// For scheduled jobs, run a [github.com/tenure-go/tenure/once.Scheduler] alongside the service. It is a member of its own, so don't give it
-// the service's ID: one of the two would fail with [tenure.ErrDuplicateMember]. docs/guide/programs.md has a complete program.
+// [Service.Schedule] adds jobs, and [Service.Shard] adds shards. [Loop] makes work from one round, and ends the term if a round hangs. [Main]
+// opens the store and handles signals. docs/guide/programs.md has a program that uses all four.
 //
 // To forward requests to the leader, set [tenure.Options.Endpoint], and pass [github.com/tenure-go/tenure/route.Router.Serve] to Run as the
-// work. For Prometheus, put a [github.com/tenure-go/tenure/promtrace.Metrics] into [Options.Metrics]. The program in examples/service does
-// both.
+// work, as examples/service does. For Prometheus, put the result of [github.com/tenure-go/tenure/promtrace.ForService] into
+// [Options.Metrics].
 package service

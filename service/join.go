@@ -2,6 +2,7 @@ package service
 
 import (
 	"context"
+	"log/slog"
 	"net/netip"
 	"net/url"
 	"strings"
@@ -20,28 +21,33 @@ const (
 )
 
 // join creates the member, and retries while the store is unreachable.
-func (s *Service) join(ctx context.Context) (m *tenure.Member, err error) {
-	opts := s.opts.Member
+func (s *Service) join(ctx context.Context, opts tenure.Options) (m *tenure.Member, err error) {
 	log := warn.Logger(opts.Logger).With("election", s.election, "member", opts.ID)
 	if address := listenOnly(opts.Endpoint); address != "" {
 		log.Warn("other hosts cannot reach the endpoint, because it names no host; set it to this host's name or address, such as 10.0.0.1:8001",
 			"endpoint", address)
 	}
-	var repeats warn.Repeats
-	began, waited := time.Now(), false
-	err = store.Await(ctx, func(ctx context.Context) (err error) {
+	err = await(ctx, log, warn.JoinedAfterWait, func(ctx context.Context) (err error) {
 		m, err = tenure.Join(ctx, s.st, opts)
 		return err
-	}, func(err error) {
+	})
+	return m, err
+}
+
+// await is store.Await with one warning per minute. If it has warned, it also logs the given message at the end of the wait.
+func await(ctx context.Context, log *slog.Logger, atEnd string, try func(context.Context) error) error {
+	var repeats warn.Repeats
+	began, waited := time.Now(), false
+	err := store.Await(ctx, try, func(err error) {
 		if repeats.Due("", warnEvery) {
 			waited = true
-			log.Warn("waiting for the store", "error", err)
+			log.Warn(warn.WaitingForStore, "error", err)
 		}
 	})
 	if waited && err == nil {
-		log.Warn("the member joined after waiting for the store", "after", warn.Rounded(time.Since(began)))
+		log.Warn(atEnd, "after", warn.Rounded(time.Since(began)))
 	}
-	return m, err
+	return err
 }
 
 // listenOnly returns the endpoint's host and port if it is a wildcard address that other hosts can't connect to, such as ":8001" or

@@ -12,7 +12,6 @@ import (
 	"time"
 
 	"github.com/tenure-go/tenure"
-	"github.com/tenure-go/tenure/internal/election/memberapi"
 	"github.com/tenure-go/tenure/internal/election/warn"
 	"github.com/tenure-go/tenure/internal/status/web"
 	"github.com/tenure-go/tenure/store"
@@ -41,14 +40,26 @@ type Metrics interface {
 	Observe(election string, events iter.Seq2[tenure.Event, error]) error
 }
 
-// Service is one replica in one election. All methods are safe for concurrent use.
+// servedMetrics is the result of promtrace.ForService.
+type servedMetrics interface {
+	http.Handler
+	Bind(st store.Store, member string, elections []string) error
+}
+
+// Service is one replica of a program with a leader, jobs, shards, or any combination of them. All methods are safe for concurrent use.
 type Service struct {
 	st       store.Store
 	election string
 	opts     Options
+	givenTTL time.Duration // Options.Member.TTL, before its default
 	state    *web.Member
 	handler  http.Handler
-	ran      atomic.Bool
+	probed   atomic.Pointer[[]web.Pages] // the pages of the members that Run starts; nil until then
+
+	mu     sync.Mutex // guards the other fields until ran is set
+	ran    bool
+	jobs   *jobs
+	groups []group
 }
 
 // New returns a replica for an election over st. It sends no request and starts no goroutine, and
@@ -61,40 +72,50 @@ func New(st store.Store, election string, opts Options) *Service {
 	if opts.Metrics == nil {
 		opts.Metrics = noMetrics{}
 	}
+	givenTTL := opts.Member.TTL
 	// Fill in the defaults here, because the HTTP pages show the ID and the TTL before the member has joined.
 	opts.Member.ID = cmp.Or(opts.Member.ID, tenure.NewID())
 	opts.Member.TTL = cmp.Or(opts.Member.TTL, max(tenure.DefaultTTL, st.Capabilities().MinTTL))
 	opts.Member.RefusalLimit = cmp.Or(opts.Member.RefusalLimit, defaultRefusalLimit)
 	opts.Member.History = true
-	state := web.NewMember(st, election, opts.Member)
-	opts.Member.Trace = tenure.MultiTrace(state.Trace(), opts.Metrics.Trace(), opts.Member.Trace)
-	s := &Service{st: st, election: election, opts: opts, state: state}
+	s := &Service{st: st, election: election, opts: opts, givenTTL: givenTTL, state: web.NewMember(st, election, opts.Member)}
 	s.handler = web.Handler(s.pages(), true)
 	return s
 }
 
-// pages returns the member's HTTP pages, changed to report healthy until Run is called. A program may serve the handler during a long
-// startup, and shouldn't fail its health check then.
+// pages returns the HTTP pages, whose probes cover all members. They report healthy until Run is called, because a program may serve the
+// handler during a long startup.
 func (s *Service) pages() web.Pages {
 	pages := s.state.Pages()
-	healthy := pages.Healthy
-	pages.Healthy = func() error {
-		if !s.ran.Load() {
-			return nil
+	pages.Metrics, _ = s.opts.Metrics.(servedMetrics)
+	before := []web.Pages{pages}
+	before[0].Healthy = func() error { return nil }
+	members := func() []web.Pages { return *cmp.Or(s.probed.Load(), &before) }
+	probe := func(check func(web.Pages) error) error {
+		for i, member := range members() {
+			if err := check(member); err != nil && i > 0 {
+				return fmt.Errorf("the member of the jobs: %w", err)
+			} else if err != nil {
+				return err
+			}
 		}
-		return healthy()
+		return nil
 	}
+	pages.Healthy = func() error { return probe(func(p web.Pages) error { return p.Healthy() }) }
+	pages.Ready = func(ctx context.Context) error { return probe(func(p web.Pages) error { return p.Ready(ctx) }) }
+	pages.Member = func() (any, error) { return members()[0].Member() }
 	return pages
 }
 
-// Handler returns the routes of "tenure run --listen", except for the metrics:
+// Handler returns the routes of "tenure run --listen":
 //
 //	/                             a page for browsers, with all elections of the store
 //	/leader/NAME                  200 while the work runs here in a term that is held, else 503
 //	/livez                        200, even while the store is unreachable
-//	/healthz                      503 if Run has not reached the store, or the member has lost its session, has ended,
+//	/healthz                      503 if Run has not reached the store, or a member has lost its session, has ended,
 //	                              or a dead leader's transaction blocks it
-//	/readyz                       the same, and also 503 until the member has joined
+//	/readyz                       the same, and also 503 until all members have joined
+//	/metrics                      for Prometheus, if Options.Metrics comes from promtrace.ForService
 //	/v1/member                    this member
 //	/v1/elections                 all elections
 //	/v1/elections/NAME            one election
@@ -112,21 +133,14 @@ func (s *Service) pages() web.Pages {
 func (s *Service) Handler() http.Handler { return s.handler }
 
 // Member returns the member, or nil until [Service.Run] has joined. It is never nil inside the work function. Run closes the member.
-//
-// Work that runs on every replica, such as shard.Run, need not wait for this member. Give that work its own member, with a different ID:
-//
-//	err := store.Await(ctx, func(ctx context.Context) error {
-//		m, err := tenure.Join(ctx, st, tenure.Options{})
-//		if err != nil {
-//			return err
-//		}
-//		defer m.Close()
-//		return shard.Run(ctx, m, "orders", shard.Options{Count: 64}, consume)
-//	}, func(err error) { slog.Warn("the store is unreachable", "error", err) })
+// Pass it to [shard.Holding] for the groups of [Service.Shard]. A service that has only jobs has no such member.
 func (s *Service) Member() *tenure.Member { return s.state.Joined() }
 
 // Run starts the servers, joins, and calls work in each term, as [tenure.Member.Lead] does. Then it
 // closes the member, and shuts the servers down. Call it once.
+//
+// Run also runs what was added with [Service.Schedule] and [Service.Shard]. In that case work may be nil, and there is no election. If one
+// part ends, all do. They are told to stop at the same time, so a slow job delays no hand-over. The servers stop last.
 //
 // Cancel ctx to stop the replica. Run then returns nil, whether the replica was joining, waiting or leading, and even if work returns its
 // context's error or cause. Any other error from work is returned. If work returns by itself, Run returns too, with the result of work.
@@ -139,50 +153,34 @@ func (s *Service) Member() *tenure.Member { return s.state.Joined() }
 // hands over, and Run returns the server's error. After the hand-over, open requests have five
 // seconds to end, and then lose their connections.
 //
-// Other errors: those of [tenure.Join], [tenure.Member.Lead] and [tenure.Member.Close].
+// Other errors: those of [tenure.Join], [tenure.Member.Lead], [tenure.Member.Close], [shard.Run] and [once.Scheduler.Run].
 func (s *Service) Run(ctx context.Context, work func(context.Context, tenure.Term) error, servers ...*http.Server) error {
-	if work == nil {
-		return s.fail(fmt.Errorf("%w: nil function; pass the function to call while this replica leads", tenure.ErrInvalid))
+	if err := s.begin(work != nil); err != nil {
+		return s.fail(err)
 	}
-	if s.ran.Swap(true) {
-		return s.fail(fmt.Errorf("%w: Run was already called; create another Service with New", tenure.ErrInvalid))
+	member, scheduler, err := s.prepare(work != nil)
+	if err != nil {
+		return err
 	}
-	ctx, cancel := context.WithCancel(ctx)
-	defer cancel()
-	shutDown, err := serve(servers, cancel)
+	var p parts
+	p.ctx, p.cancel = context.WithCancel(ctx)
+	defer p.cancel()
+	shutDown, err := serve(servers, p.cancel)
 	if err != nil {
 		return s.fail(err)
 	}
-	stopObserving := s.observe(ctx)
-	defer stopObserving()
-	err = s.lead(ctx, work)
+	if work != nil {
+		defer s.observe(ctx)()
+	}
+	if scheduler != nil {
+		p.start(scheduler.Run)
+	}
+	if member != nil {
+		s.runMember(&p, *member, work)
+	}
+	err = p.wait()
 	if serverErr := shutDown(); serverErr != nil {
 		return errors.Join(s.fail(serverErr), err)
-	}
-	return err
-}
-
-// lead runs the member from Join to Close.
-func (s *Service) lead(ctx context.Context, work func(context.Context, tenure.Term) error) error {
-	m, err := s.join(ctx)
-	if err != nil {
-		if stopped(ctx, err) {
-			return nil
-		}
-		return err
-	}
-	s.state.SetJoined(m)
-	err = m.Lead(ctx, s.election, func(ctx context.Context, t tenure.Term) error {
-		s.opts.Metrics.TrackTerm(s.election, t)
-		defer s.state.Works(t)()
-		defer memberapi.SessionOf(t).Runs(work)()
-		return work(ctx, t)
-	}, s.opts.Lead)
-	if onlyStopped(ctx, err) {
-		err = nil
-	}
-	if closeErr := m.Close(); closeErr != nil {
-		return errors.Join(err, closeErr)
 	}
 	return err
 }

@@ -40,11 +40,23 @@ type Term struct {
 	returned     chan struct{}             // closed once the term has ended and the last call of work has returned
 	deposed      atomic.Pointer[time.Time] // set by Depose: the time after which the shard may be given back
 	resigned     atomic.Bool               // Resign ended the term
+	hung         atomic.Bool               // memberapi.EndHungShard ended the term
 
 	health failure // the last failure record queued; owned by the holder's goroutine
 }
 
 var _ tenure.Term = (*Term)(nil)
+
+func init() { //nolint:gochecknoinits // package memberapi cannot import this one
+	memberapi.EndHungShard = func(term any, cause error) bool {
+		t, ok := term.(*Term)
+		if ok {
+			t.hung.Store(true)
+			t.end(cause)
+		}
+		return ok
+	}
+}
 
 // Group returns the name of the group.
 func (t *Term) Group() string { return t.group }

@@ -36,6 +36,8 @@ func (h *holder) supervise(t *Term, f failure) (gaveUp bool) {
 		early, err := h.call(t, f, func(rest failure) { tries = 0; set(rest) })
 		failed := err != nil && h.reportFailure(t, err, early)
 		switch {
+		case t.hung.Load(): // call has recorded the failure
+			return true
 		case !early && !t.resigned.Load(): // the call was stopped by the term's end, so it is neither a success nor a failure
 		case failed:
 			set(f.after(err, h.m.ID(), time.Since(began)))
@@ -76,9 +78,10 @@ func (h *holder) inheritsBackOff(f failure) bool {
 }
 
 // call calls the work function once. The result early says whether it returned before the term ended. Whenever the function has run long
-// enough to clear the backoff or the failure streak in f, the updated record is passed to the callback recovered. The work function runs on
+// enough to clear the backoff or the failure streak in f, or hangs, the new record is passed to update. The work function runs on
 // its own goroutine, because it may call runtime.Goexit.
-func (h *holder) call(t *Term, f failure, recovered func(rest failure)) (early bool, err error) {
+func (h *holder) call(t *Term, f failure, update func(failure)) (early bool, err error) {
+	began := time.Now()
 	var nested late.Nested
 	ctx, cancel := context.WithCancel(nested.Context(t.ctx))
 	defer cancel()
@@ -106,23 +109,32 @@ func (h *holder) call(t *Term, f failure, recovered func(rest failure)) (early b
 			if left := f.Streak.probation() - f.probation(); left > 0 {
 				rest, streakOver = f.watched(), time.After(left)
 			}
-			recovered(rest)
+			update(rest)
 		case <-streakOver:
-			recovered(failure{})
+			update(failure{})
 		case <-t.ctx.Done():
 			ended = true
 		}
+	}
+	if t.hung.Load() { // record it now, because the function may never return
+		h.warn("the function of a shard hangs", t.Cause(), "shard", t.name, "token", t.token)
+		h.Failed(h.group, t.token, t.Cause())
+		update(f.after(t.Cause(), h.m.ID(), time.Since(began)))
 	}
 	h.awaitStop(t, done, running.Load, &nested)
 	return early, err
 }
 
 // awaitStop waits for the function of an ended term, which closes done when it returns. The function ends the process only if another
-// member is about to get the shard. While this member keeps the shard, nothing overlaps, and its other shards go on working.
+// member is about to get the shard, or if it is known to hang. While this member keeps the shard, nothing overlaps, and its other shards go
+// on working.
 func (h *holder) awaitStop(t *Term, done <-chan struct{}, running func() *late.Call, nested *late.Nested) {
 	w, since, unstuck := h.Late, time.Now(), func() {}
 	w.Term, w.Done, w.Running, w.Nested, w.Drain = t, done, running, nested, h.opts.DrainTimeout
 	w.Args = []any{"group", h.group, "shard", t.name, "token", t.token}
+	if t.hung.Load() && w.Exit > 0 {
+		w.Hung, w.ExitIfHung = w.Drain, true
+	}
 	w.Overran = func() {
 		unstuck = h.stuck.Add(t.name, since)
 		h.Overran(h.group, t.token, h.opts.DrainTimeout)

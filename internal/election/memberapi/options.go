@@ -22,8 +22,9 @@ type Call struct {
 
 // Scheduler holds the private settings of a once.Scheduler. Each field may be nil.
 type Scheduler struct {
-	Hurry    <-chan struct{} // closing it cuts the shutdown grace period short; see NewShutdown
-	JobNames func([]string)  // called with the jobs' stored names whenever they may have changed
+	Hurry    <-chan struct{}  // closing it cuts the shutdown grace period short; see NewShutdown
+	JobNames func([]string)   // called with the jobs' stored names whenever they may have changed
+	Joined   func(member any) // called with the *tenure.Member, once the scheduler has joined
 	// SaltedName returns the name for a new job whose task has a Source.ID. The salt is a random value that all replicas read from the store.
 	SaltedName func(name, salt string) string
 	// Restarts is called when the scheduler has been told to stop, and reports whether a new process will follow as soon as this one ends.

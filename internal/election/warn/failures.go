@@ -53,7 +53,7 @@ func (f *Failures) Add(member, request string, err error) {
 		}
 	case errclass.Of(err).Outage:
 		if lasts := f.extend(&f.storeOutage, request); lasts > 0 {
-			f.log.Warn("the store is unavailable", "member", member, "for", lasts, "request", request, "error", err)
+			f.log.Warn(storeUnavailable, "member", member, "for", lasts, "request", request, "error", err)
 		}
 	}
 }
@@ -61,7 +61,7 @@ func (f *Failures) Add(member, request string, err error) {
 // Answered records a successful request. For a member, that means a heartbeat or a new session.
 func (f *Failures) Answered(member string) {
 	if lasted, due := f.end(&f.storeOutage); due {
-		f.log.Warn("the store is available again", "member", member, "after", lasted)
+		f.log.Warn(storeAvailable, "member", member, "after", lasted)
 	}
 	if lasted, due := f.end(&f.refusals); due { // at error level, so that a log that shows the problem shows the recovery too
 		f.log.Error("the store accepts requests again", "member", member, "after", lasted)
@@ -78,7 +78,7 @@ func (f *Failures) OutageEnded() {
 
 // LogWait logs the start of a wait after a failover or data loss. election is empty if the wait affects all of the member's work.
 func LogWait(log *slog.Logger, member, election string, d *failover.Delay) {
-	log.Warn("new work waits, because the store may have forgotten a leader", "member", member, "election", election, "cause", d.Cause, "until", d.Until)
+	log.Warn(waitBegan, "member", member, "election", election, "cause", d.Cause, "until", d.Until)
 }
 
 // waitBegins records a request that was refused during a failover wait, and reports whether it is the first in a series.

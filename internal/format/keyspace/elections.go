@@ -64,6 +64,22 @@ func PauseKey(election string) string { return PausePrefix + Escape(election) }
 // DrainKey exists while the member is drained: it gives up leadership and does not accept it again.
 func DrainKey(member string) string { return DrainPrefix + Escape(member) }
 
+// JobsMember returns the ID of the member that runs the jobs of a service's replica.
+func JobsMember(replica string) string { return replica + "/jobs" }
+
+// JobDrainKeys returns the keys of the drains that keep a member from beginning a job. The first is the member's own. The argument host may be
+// empty.
+func JobDrainKeys(member, host string) []string {
+	keys := []string{DrainKey(member)}
+	if replica, ok := strings.CutSuffix(member, JobsMember("")); ok && replica != host {
+		keys = append(keys, DrainKey(replica))
+	}
+	if host != "" && host != member {
+		keys = append(keys, DrainKey(host))
+	}
+	return keys
+}
+
 // HostDrainKey exists while a host is drained. Sessions do not obey it directly; instead, each member on the host gets its own DrainKey.
 //
 // The key is under DrainPrefix, so that stores and package move treat it like any other drain. It cannot collide with a member's key,

@@ -187,7 +187,7 @@ func notef(cmd *cobra.Command, format string, args ...any) {
 func isUnknown(ctx context.Context, st store.Store, name string) bool {
 	ctx, cancel := context.WithTimeout(ctx, cli.HintTime)
 	defer cancel()
-	if members, err := st.List(ctx, store.Keys(keyspace.MemberKey(name))); err != nil || len(members.Entries) > 0 {
+	if members, err := st.List(ctx, store.Keys(keyspace.MemberKey(name), keyspace.MemberKey(keyspace.JobsMember(name)))); err != nil || len(members.Entries) > 0 {
 		return false
 	}
 	jobs, err := snapshot.ListJobs(ctx, st, runsForDrain())
