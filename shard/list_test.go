@@ -334,6 +334,21 @@ func TestListedShardsSurviveDataLoss(t *testing.T) {
 	})
 }
 
+// The member remembers a later edition than the backup has, but the list has changed back since.
+func TestListWinsOverTheRememberedShardsAfterARestore(t *testing.T) {
+	onEachStore(t, 0, func(c *crew) {
+		tenants := useTable(c, "x")
+		c.add("a")
+		backup := c.keys(crewKeys + "spec")[0]
+		tenants.set("y")
+		c.pass(listRound)
+		tenants.set("x")
+		c.write(store.Put(backup.Key, backup.Value, store.NoLease))
+		c.pass(2 * listRound)
+		c.wantRunning("x")
+	})
+}
+
 func TestMemberWithListReplacesPlannerWithout(t *testing.T) {
 	onEachStore(t, 0, func(c *crew) {
 		c.opts.Names = []string{"x", "y"}
