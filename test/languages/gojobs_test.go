@@ -11,20 +11,31 @@ import (
 	"time"
 
 	"github.com/tenure-go/tenure/internal/testenv"
+	"github.com/tenure-go/tenure/internal/testenv/pgtest"
 )
 
 // Each replica is stopped during its first report. The first one has a successor by then, and the others are alone.
 func TestRecipeForJobsInGo(t *testing.T) {
 	t.Parallel()
 	const period = 5 * time.Second
-	built := newWorld(t)
-	built.buildPage(servicePage)
-	line := "exec " + commands(t, "programs", "Try it")
+	const slowJob = `
+	if r.Job != "shop/report" {
+		return nil
+	}
+	log.Println("began the report for", r.At.Format(time.RFC3339))
+	select {
+	case <-time.After(2 * time.Second):
+	case <-ctx.Done():
+		return context.Cause(ctx)
+	}
+	log.Println("finished the report for", r.At.Format(time.RFC3339))`
+	slow := manualProgram{install: func(s *service) { s.installService("// your job", slowJob) }}
+	_, line, _ := strings.Cut(commands(t, "programs", "Try it"), "\n")
+	line = "exec " + line
 	testenv.Check(t, testenv.Retry(t, func(testenv.Scale) error {
-		w := newWorld(t)
-		testenv.Check(t, os.Symlink(built.dir+"/main", w.dir+"/shop"))
-		testenv.Check(t, os.Symlink(os.Getenv("TENURE_BIN"), w.dir+"/tenure"))
-		w.env = append(w.env, "PATH="+w.dir+":"+os.Getenv("PATH"), "ADDRESS=127.0.0.1:0")
+		w := newService(t, slow, pgtest.New(t), "shop")
+		testenv.Check(t, os.Symlink("main", w.dir+"/shop"))
+		w.env = append(w.env, "ADDRESS=127.0.0.1:0")
 		log, hits := "", 0
 		stopInReport := func(p *program) {
 			p.await("began the report", 1)

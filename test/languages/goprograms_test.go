@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"net/http"
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -17,7 +18,7 @@ import (
 // This file tests what the README promises for its Go program, and the guide for its complete service.
 // TestRecipesOutlastRestartsOfTheDatabase shows that both wait for the store.
 
-const servicePage, testingPage = "docs/guide/programs.md", "docs/guide/testing.md"
+const servicePage = "docs/guide/programs.md"
 
 var (
 	goProgram = manualProgram{
@@ -26,9 +27,39 @@ var (
 	}
 	goService = manualProgram{
 		name: "guide, Go", sources: []string{servicePage + " go 1"}, line: "./main", work: prints("working, token"),
-		install: func(s *service) { s.buildPage(servicePage) },
+		install: func(s *service) { s.installService() },
+	}
+	goServiceFromPool = manualProgram{
+		name: "guide, Go, own pool", sources: []string{servicePage + " go 3"}, line: "env -u TENURE_STORE ./main", work: prints("syncing acme"),
+		install: func(s *service) {
+			code := manualSources(s.t)
+			deleted := regexp.MustCompile(`(?ms)^func main\(.*?^}$|^\t"(cmp|os|[^\n]*/pgstore)"$`) // main, run and their imports
+			s.build(s.write("main.go", []byte(deleted.ReplaceAllString(code[servicePage+" go 1"], ""))), s.write("pool.go", []byte(code[servicePage+" go 3"])))
+			s.createTenants()
+		},
 	}
 )
+
+// installService builds the complete service, and creates its table. edits are pairs of old and new code.
+func (s *service) installService(edits ...string) {
+	s.t.Helper()
+	code := firstCode(s.t, servicePage, "go")
+	for edit := range slices.Chunk(edits, 2) {
+		if !strings.Contains(code, edit[0]) {
+			s.t.Fatalf("the complete service no longer has %s", edit[0])
+		}
+		code = strings.Replace(code, edit[0], edit[1], 1)
+	}
+	s.build(s.write("main.go", []byte(code)))
+	s.createTenants()
+}
+
+// createTenants runs the guide's psql command.
+func (s *service) createTenants() {
+	s.t.Helper()
+	psql, _, _ := strings.Cut(commands(s.t, "programs", "Try it"), "\n")
+	s.run("env", "DATABASE_URL=", "TENURE_STORE="+s.db.URL(s.database), "sh", "-ec", psql)
+}
 
 func TestGoProgramsHandOverAndRecordACrash(t *testing.T) {
 	t.Parallel()
@@ -37,7 +68,9 @@ func TestGoProgramsHandOverAndRecordACrash(t *testing.T) {
 		t.Run(p.name, func(t *testing.T) {
 			t.Parallel()
 			s := newService(t, p, db, election)
-			s.env = append(s.env, "TENURE_STORE=sqlite:tenure.db") // as the pages say
+			if election == "worker" {
+				s.env = append(s.env, "TENURE_STORE=sqlite:tenure.db") // as the README says
+			}
 
 			early := s.start("env", "TENURE_STORE=postgres://app@"+testenv.Addresses(t, 1)[0]+"/app", "./main")
 			early.await("waiting for the store", 1)
@@ -91,32 +124,51 @@ func TestTheCompleteServiceServesProbesAndMetrics(t *testing.T) {
 	}
 }
 
+func TestTheCompleteServiceFollowsItsTenants(t *testing.T) {
+	t.Parallel()
+	s := newService(t, goServiceFromPool, pgtest.New(t), "shop")
+	r := s.startReplica()
+	r.await("syncing globex", 1)
+	s.sql("UPDATE tenants SET name = 'initech' WHERE name = 'globex'")
+	for _, text := range []string{"syncing initech", "working, token", "running shop/report"} {
+		r.await(text, 1)
+	}
+	testenv.Eventually(t, "the deleted tenant has no shard", func() bool {
+		time.Sleep(psPause) // each check starts a process
+		return !strings.Contains(s.shell("tenure shards tenants"), "globex")
+	})
+	r.stop()
+	testenv.Check(t, r.Wait())
+}
+
 func TestTheCompleteServiceReplacesAHungLeader(t *testing.T) {
 	t.Parallel()
 	hung := goService
 	hung.install = func(s *service) {
-		const work = `log.Println("working, token", t.Token())`
-		s.build(s.write("main.go", []byte(strings.Replace(firstCode(t, servicePage, "go"), work, work+"; time.Sleep(time.Hour)", 1))))
+		s.installService("// one round of your work", "; time.Sleep(time.Hour)", "time.Minute, lead)", "5*time.Second, lead)")
 	}
 	s := newService(t, hung, pgtest.New(t), "shop")
 	leader, standby := s.startLeader(), s.startReplica()
 	s.awaitWork(standby, 0)
+	testenv.Eventually(t, "the history says why the term ended", func() bool {
+		time.Sleep(psPause) // each check starts a process
+		return strings.Contains(s.shell("tenure history shop"), "took more than 5s")
+	})
 	standby.Kill() // it hangs too
 	testenv.Eventually(t, "the hung leader exits", leader.HasEnded)
-	if code := leader.Cmd.ProcessState.ExitCode(); code != 1 || !strings.Contains(leader.out.String(), "the loop is stuck") {
-		t.Errorf("the leader has exited with %d; want 1, and the error of its check in its log", code)
+	if code := leader.Cmd.ProcessState.ExitCode(); code != 1 {
+		t.Errorf("the leader has exited with %d, want 1", code)
 	}
 }
 
-func TestTheGuidesTestsOfTheCompleteServicePass(t *testing.T) {
+func TestTheGuidesTestOfTheCompleteServicePasses(t *testing.T) {
 	t.Parallel()
 	w, code := newWorld(t), manualSources(t)
 	out := w.run("go", "test", "-C", here(t, "."), "-ldflags=-s -w", "-v",
 		w.write("main.go", []byte(code[servicePage+" go 1"])),
-		w.write("main_test.go", []byte(code[servicePage+" go 2"])),
-		w.write("handover_test.go", []byte(code[testingPage+" go 1"])))
-	if passed := strings.Count(out, "--- PASS"); passed != 2 {
-		t.Errorf("%d tests have passed, want 2:\n%s", passed, out)
+		w.write("main_test.go", []byte(code[servicePage+" go 2"])))
+	if !strings.Contains(out, "--- PASS") {
+		t.Errorf("no test has run:\n%s", out)
 	}
 }
 

@@ -33,22 +33,22 @@ type manualProgram struct {
 
 // notRestarted says why no manualProgram has these sources.
 var notRestarted = map[string]string{
-	"examples/raftkv":         "its store is its own Raft log",
-	"examples/scheduler":      "it embeds its store",
-	"examples/kubernetes":     "manifests, which test/pods runs",
-	"examples/kustomize":      "manifests, which test/pods runs",
-	"examples/systemd":        "units, which test/hosts runs",
-	"attempt.py":              "it tries once, and is meant to end with its term",
-	"pm2/ecosystem.config.js": "settings for cron.mjs",
-	"web/app.py":              "it leads only under a server for development",
-	"next/standalone.js":      "settings of a build",
-	"pytest/app.py":           "a unit test over SQLite",
-	"pytest/conftest.py":      "a unit test over SQLite",
-	"pytest/test_app.py":      "a unit test over SQLite",
-	"vitest/app.js":           "a unit test over SQLite",
-	"vitest/app.test.js":      "a unit test over SQLite",
-	servicePage + " go 2":     "a unit test over memstore",
-	testingPage + " go 1":     "a unit test over memstore",
+	"examples/raftkv":            "its store is its own Raft log",
+	"examples/scheduler":         "it embeds its store",
+	"examples/kubernetes":        "manifests, which test/pods runs",
+	"examples/kustomize":         "manifests, which test/pods runs",
+	"examples/systemd":           "units, which test/hosts runs",
+	"attempt.py":                 "it tries once, and is meant to end with its term",
+	"pm2/ecosystem.config.js":    "settings for cron.mjs",
+	"web/app.py":                 "it leads only under a server for development",
+	"next/standalone.js":         "settings of a build",
+	"pytest/app.py":              "a unit test over SQLite",
+	"pytest/conftest.py":         "a unit test over SQLite",
+	"pytest/test_app.py":         "a unit test over SQLite",
+	"vitest/app.js":              "a unit test over SQLite",
+	"vitest/app.test.js":         "a unit test over SQLite",
+	servicePage + " go 2":        "a unit test over memstore",
+	"docs/guide/testing.md go 1": "a unit test over memstore",
 }
 
 // manualSources returns the folders of examples and the blocks that can be programs. The key of a block is the file
@@ -110,6 +110,7 @@ func readmePrograms(t *testing.T) []manualProgram {
 	return []manualProgram{
 		goProgram,
 		goService,
+		goServiceFromPool,
 		{name: "README, Go, fenced", line: "./main", work: prints("written"), install: func(s *service) {
 			write := testenv.Recipes(t, "docs/guide/fencing.md", "(?s)```go\n(return st.Tx.*?)```")[0]
 			work := strings.Replace(testenv.ReadRepository(t, "test/languages/testdata/fenced.go.txt"), "FROM_THE_GUIDE", write, 1)
@@ -158,7 +159,7 @@ func otherPrograms() []manualProgram {
 			name: "NestJS", sources: []string{"nest-shutdown.ts"}, line: "node nest-shutdown.js", work: finishedRuns,
 			trouble: inJob, install: application, end: "signal: terminated",
 		},
-		{name: "jobs in Go", line: "./main", work: prints("finished the report"), install: goService.install},
+		{name: "jobs in Go", line: "./main", work: prints("running shop/report"), install: goService.install},
 		example("examples/gunicorn", gunicornLine+"app:app", ticks, inTicks, copied((*world).installPython)),
 		example("examples/node-timer", "node server.js", ticks, inTicks, copied((*world).installNode)),
 		example("examples/service", "./main", entries, inTable("ledger"), compiled),

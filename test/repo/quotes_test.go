@@ -27,8 +27,17 @@ func TestTheGoProgramOfTheREADMEIsShort(t *testing.T) {
 	_, rest, _ := strings.Cut(fileText(t, "README.md"), "```go\n")
 	program, _, _ := strings.Cut(rest, "```")
 	lines := len(regexp.MustCompile(`(?m)^.*\S`).FindAllString(program, -1))
-	if !strings.HasPrefix(program, "package main\n") || lines > 40 {
-		t.Errorf("want a program of at most 40 lines that are not empty, got %d:\n%s", lines, program)
+	if !strings.HasPrefix(program, "package main\n") || lines > 25 {
+		t.Errorf("want a program of at most 25 lines that are not empty, got %d:\n%s", lines, program)
+	}
+}
+
+func TestTheCompleteServiceIsShort(t *testing.T) {
+	t.Parallel()
+	_, rest, _ := strings.Cut(fileText(t, "docs/guide/programs.md"), "```go\n")
+	program, _, _ := strings.Cut(rest, "```")
+	if lines := strings.Count(program, "\n"); !strings.HasPrefix(program, "package main\n") || lines > 70 {
+		t.Errorf("want a program of at most 70 lines, got %d:\n%s", lines, program)
 	}
 }
 
