@@ -1,6 +1,7 @@
 package once
 
 import (
+	"errors"
 	"fmt"
 	"slices"
 	"time"
@@ -13,15 +14,17 @@ import (
 // A ledger (record_ledger.go) binds every call, even one without InOrder, because a rollout adds the option to one host at a time. Before a
 // run begins, the first matching row applies:
 //
-//	the run is                                                          it
-//	------------------------------------------------------------------  -----------------------------------
-//	of a job whose ledger another version has                           waits
-//	manual                                                              begins, unless it overtakes the head
-//	for a time before the ledger's start                                begins
-//	by a replica without InOrder, and no other replica has it           begins, and deletes the ledger
-//	by Do without InOrder, in place of the head of a standalone ledger  begins, and deletes the ledger
-//	for the head, and is a retry or within the limit                    begins
-//	any other                                                           does not begin
+//	the run is                                                    it
+//	------------------------------------------------------------  ---------------------------------------------
+//	of a job whose ledger another version has                     waits
+//	a plain Request                                               waits until no time is outstanding
+//	any other manual run                                          begins, unless it overtakes the head
+//	for a time before the ledger's start                          begins
+//	by a replica without InOrder, and no other replica has it     begins, and deletes the ledger
+//	by Do without InOrder, in place of the head of a standalone   begins. It deletes the ledger if no call with
+//	  ledger                                                        InOrder has come since the last such run
+//	for the head, and is a retry or within the limit              begins
+//	any other                                                     does not begin
 
 // orderedRun is what the ledger contributes to a run.
 type orderedRun struct {
@@ -50,12 +53,16 @@ func (t *turn) keepOrder(js jobState) (o orderedRun, err error) {
 	_, owed := l.owed(now)
 	o.tx.If = []store.Cond{unchanged(key, js.ledger)}
 	switch {
-	case t.byHand && !t.again && t.request != "": // the requester has checked the order, and a time that came since must not strand it
+	case t.byHand && !t.again && t.request != "": // if the job becomes blocked, the requester withdraws
+		o.waits = owed > 0
 	case t.byHand:
 		err = l.checkOrder(t.job, t.at, !l.Standalone)
 	case !t.at.After(l.Start):
-	case t.at.After(l.Settled) && t.endsOrder(js, l):
-		return t.endOrder(js, l, o), nil
+	case t.at.After(l.Settled) && t.isUnasked(js, l):
+		if t.replicas != nil || !l.Unasked.IsZero() && l.Unasked.Before(t.at) {
+			return t.endOrder(js, l, o), nil
+		}
+		l.Unasked, l.Begun = t.at, t.at
 	case isHead && (js.entry != nil || owed <= l.Limit):
 	case t.owed || t.replicas != nil:
 		err = errStopped
@@ -69,6 +76,11 @@ func (t *turn) keepOrder(js jobState) (o orderedRun, err error) {
 	}
 	if isHead && l.Settled.After(l.Start) {
 		o.previous = l.Settled
+	}
+	for _, s := range l.Skips {
+		if isHead && s.To.Before(head) {
+			o.previous = later(o.previous, s.To)
+		}
 	}
 	o.tx.Then = []store.Op{store.Put(key, keyspace.Encode(l), store.NoLease)}
 	return o, err
@@ -84,8 +96,8 @@ func (t *turn) recordAt(js jobState, at time.Time) Record {
 	return r
 }
 
-// endsOrder reports whether nobody asks for the order any longer. A call of Do cannot know that, so it never drops an outstanding time.
-func (t *turn) endsOrder(js jobState, l *ledger) bool {
+// isUnasked reports whether nobody seems to ask for the order any longer. A call of Do cannot know, so it never drops an outstanding time.
+func (t *turn) isUnasked(js jobState, l *ledger) bool {
 	switch head := l.head(); {
 	case t.opts.InOrder > 0:
 		return false
@@ -100,6 +112,7 @@ func (t *turn) endsOrder(js jobState, l *ledger) bool {
 func (t *turn) endOrder(js jobState, l *ledger, o orderedRun) orderedRun {
 	o.tx.Then = []store.Op{store.Delete(ledgerKey(t.job))}
 	if t.replicas == nil {
+		t.warn(errors.New("no call has asked for the job's times in order since its last run, so the order ends"))
 		return o
 	}
 	before := t.at.Add(-time.Nanosecond)

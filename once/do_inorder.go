@@ -54,9 +54,9 @@ func (c *call) doInOrder(ctx context.Context) (last Record, err error) {
 		case errors.Is(err, errStopped) && time.Since(idleSince) >= c.limit:
 			return last, withJob(c.job, fmt.Errorf("%w for %s: %s is still outstanding after %v; a later call continues", ErrMissed, stamp(own), stamp(head), c.limit.Round(time.Second)))
 		case errors.Is(err, errStopped): // the ledger has changed
-		case err != nil, head.Equal(own):
+		case err != nil, head.Equal(own) && (last.State != Done || last.Member == c.opts.Member.ID):
 			return last, err
-		}
+		} // after another host's run, syncLedger must show that somebody still asks for the order
 	}
 }
 
@@ -122,7 +122,7 @@ func (c *call) syncLedger(ctx context.Context) (*jobKeys, error) {
 		k.ledger = k.settledLedger()
 		k.ledger.change(c.schedule, c.startOfEra(k.ledger))
 	}
-	k.ledger.Limit, k.ledger.Standalone = c.opts.InOrder, true
+	k.ledger.Limit, k.ledger.Standalone, k.ledger.Unasked = c.opts.InOrder, true, time.Time{}
 	value := keyspace.Encode(k.ledger)
 	if e := listing.Entry(key); e != nil && bytes.Equal(e.Value, value) {
 		return k, nil
@@ -135,12 +135,16 @@ func (c *call) syncLedger(ctx context.Context) (*jobKeys, error) {
 }
 
 // startOfEra returns the time after which the call's schedule replaces the ledger's. Nobody knows when the hosts got it, so it applies from
-// the call's own period on. If that period has had a run, the hosts may disagree, and the call leaves its time out; see call_turn_period.go.
+// the call's own time on. But if the job has only moved, say from 03:00 to 04:00, then both times are for the same period, and only one
+// runs: the old one if it has begun, because the hosts may disagree (see call_turn_period.go), and otherwise the new one.
 func (c *call) startOfEra(l *ledger) time.Time {
-	own := c.planned.at
-	if l.Begun.After(l.Start) && isClosest(c.schedule, own, l.Begun) {
+	own, old := c.planned.at, l.lastEra().schedule
+	at, _, _ := schedule.Latest(old, own) // zero if there is none
+	switch moved := at.After(l.Start) && isClosest(old, at, own) && isClosest(c.schedule, own, at); {
+	case moved && at.After(l.Begun):
+		return at.Add(-time.Millisecond)
+	case moved:
 		return own
 	}
-	previous, _, _ := schedule.Latest(c.schedule, own.Add(-time.Nanosecond)) // zero if own is the first time
-	return previous
+	return own.Add(-time.Millisecond)
 }

@@ -50,6 +50,8 @@ type ledger struct {
 	Revived time.Time `json:"revived,omitzero"` // a retirement before this time has been accounted for
 	// Standalone means that calls of Do keep the ledger, and no Scheduler does.
 	Standalone bool `json:"standalone,omitempty"`
+	// Unasked is the time that a call of Do without InOrder has begun, if no call with InOrder has come since.
+	Unasked time.Time `json:"unasked,omitzero"`
 }
 
 // era is a schedule that applies after From, up to and including the From of the next era.

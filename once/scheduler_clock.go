@@ -337,9 +337,10 @@ func (g *reconciler) awaitVotes(ctx context.Context) {
 	g.clock.mu.Lock()
 	g.clock.published = g.own.Clock
 	g.clock.mu.Unlock()
-	if g.taskTable.valid != nil {
+	if g.voted {
 		return
 	}
+	defer func(outer context.Context) { g.voted = outer.Err() == nil }(ctx)
 	ctx, cancel := context.WithTimeout(ctx, answerWait)
 	defer cancel()
 	for {

@@ -81,7 +81,7 @@ func (rf *replicaFilter) isRelated(s replicaKeys) bool {
 
 // hasSameJobs reports whether s has the same scope and jobs as this replica. If so, its arrival needs no reconciliation.
 func (rf *replicaFilter) hasSameJobs(s replicaKeys) bool {
-	return s.peer != nil && s.peer.Scope == rf.own.Scope && bytes.Equal(s.peer.Jobs, rf.own.Jobs)
+	return s.peer != nil && s.peer.Scope == rf.own.Scope && bytes.Equal(s.peer.Jobs, rf.own.Jobs) && !rf.ignoresOrder(s.peer)
 }
 
 // fleetActions says what a replica must do after a batch of events.

@@ -67,7 +67,7 @@ func (f *fleetView) isHarmless(before, now replicaKeys, merged bool) bool {
 	}
 	var kept map[jobHash]digestHash
 	switch {
-	case now.exists() && !rf.agreesWith(now.peer), !now.exists() && merged:
+	case now.exists() && (!rf.agreesWith(now.peer) || rf.ignoresOrder(now.peer)), !now.exists() && merged:
 		return false
 	case !before.exists():
 		return true
@@ -87,6 +87,9 @@ func (f *fleetView) isHarmless(before, now replicaKeys, merged bool) bool {
 	}
 	return true
 }
+
+// ignoresOrder reports whether p has release 0.11.0, while this replica has a task with InOrder.
+func (rf *replicaFilter) ignoresOrder(p *peer) bool { return p.Start == "" && len(rf.own.Ordered) > 0 }
 
 // agreesWith reports whether p's jobs are compatible with this replica's, so that this replica need not choose different jobs for its
 // tasks.

@@ -27,6 +27,7 @@ type billing struct {
 	name    string
 	inOrder int
 	fails   string // the time whose runs fail
+	takes   time.Duration
 
 	mu                     sync.Mutex
 	runs, missed, warnings []string
@@ -44,6 +45,7 @@ func onDayOne(clock string) time.Time {
 func sleepUntil(clock string) { pass(time.Until(onDayOne(clock))) }
 
 func (b *billing) work(_ context.Context, r once.Run) error {
+	pass(b.takes)
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	b.runs, b.periods = append(b.runs, clockOf(r.At)), append(b.periods, clockOf(r.Previous)+"-"+clockOf(r.At))
@@ -274,7 +276,7 @@ func TestInOrder(t *testing.T) {
 			b.serve("10", "04:40")
 			b.wantWell()
 		}, runs: "00:10 01:10 02:10 03:10 04:10"},
-		"a removed job owes nothing": {play: func(b *billing) {
+		"a removed job owes nothing": {func(b *billing) {
 			b.serve("10", "00:30")
 			sleepUntil("01:30")
 			b.serve("", "03:30")
@@ -282,7 +284,7 @@ func TestInOrder(t *testing.T) {
 			if j := b.job(); len(j.Skipped) != 1 || clockOf(j.Skipped[0].From) != "02:10" {
 				b.t.Errorf("skipped: %+v", j.Skipped)
 			}
-		}, runs: "00:10 01:10 04:10"},
+		}, "00:10 01:10 04:10", "", "23:10-00:10 00:10-01:10 03:10-04:10"},
 		"a replica without the option obeys": {play: func(b *billing) {
 			b.fails = "00:10"
 			defer b.start("10")()
@@ -318,6 +320,10 @@ func TestInOrder(t *testing.T) {
 			if sleepUntil("00:40"); b.job().InOrder == 0 {
 				b.t.Error("the order has not begun")
 			}
+			b.commit(store.Put(l.Entries[0].Key, []byte(old), store.NoLease))
+			if sleepUntil("00:50"); !strings.Contains(b.warnings[len(b.warnings)-1], "can run out of order") {
+				b.t.Errorf("warnings after its return: %q", b.warnings)
+			}
 		}, runs: "00:10"},
 		"the store is emptied while the job is blocked": {play: func(b *billing) {
 			b.fails = "00:10"
@@ -351,10 +357,10 @@ func TestInOrder(t *testing.T) {
 			_, err = b.do("02:10")
 			b.wantError(err, once.ErrOutOfOrder, "00:10")
 			b.skip("02:10")
-			if b.mustDo("03:20"); b.job().InOrder != 0 {
+			if b.mustDo("03:20", "04:20"); b.job().InOrder != 0 {
 				b.t.Error("the order has not ended")
 			}
-		}, runs: "00:10 03:20"},
+		}, runs: "00:10 03:20 04:20"},
 		"Do in a pause": {play: func(b *billing) {
 			b.mustDo("00:10")
 			view := tenure.NewView(b.st, "shop/invoice")
@@ -369,6 +375,54 @@ func TestInOrder(t *testing.T) {
 		"Do with two schedules": {play: func(b *billing) {
 			b.mustDo("00:10", "00:20", "01:10", "01:20", "02:10", "02:20", "03:20")
 		}, runs: "00:10 01:10 02:10 03:20"},
+		"a job that is removed with a backlog stays blocked": {play: func(b *billing) {
+			b.serve("10", "00:30")
+			sleepUntil("02:30")
+			b.serve("", "03:30")
+			b.wantBlocked("01:10", "removed", 2)
+			if b.skip("02:10"); !b.job().Retired {
+				b.t.Errorf("after the skip: %+v", b.job())
+			}
+		}, runs: "00:10"},
+		"a request does not overtake the run that it waits for": {play: func(b *billing) {
+			b.fails, b.takes = "00:10", time.Minute
+			defer b.start("10")()
+			sleepUntil("00:10")
+			pass(time.Second)
+			_, err := once.Request(b.t.Context(), b.st, "shop/invoice", true)
+			b.wantError(err, once.ErrOutOfOrder, "00:10")
+		}, runs: "00:10"},
+		"Do keeps outstanding times when its schedule changes": {play: func(b *billing) {
+			b.mustDo("00:10")
+			for _, clock := range []string{"03:00", "06:00"} {
+				sleepUntil(clock)
+				_, err := once.Do(b.t.Context(), b.st, "shop/invoice", once.Every(3*time.Hour), b.work, once.Options{InOrder: 10, Warn: func(error) {}})
+				noError(b.t, err)
+			}
+		}, runs: "00:10 01:10 02:10 03:00 06:00"},
+		"one call of Do without the option does not end the order": {play: func(b *billing) {
+			b.mustDo("00:10")
+			b.inOrder, b.fails = 0, "01:10"
+			_, _ = b.do("01:10")
+			b.inOrder = 10
+			_, err := b.do("02:10")
+			b.wantError(err, once.ErrOutOfOrder, "01:10")
+		}, runs: "00:10 01:10"},
+		"the pause of a former name ends with its link": {play: func(b *billing) {
+			b.serve("10", "00:30")
+			b.name = "bill"
+			defer b.start("10")()
+			sleepUntil("00:40")
+			view := tenure.NewView(b.st, "shop/bill")
+			noError(b.t, view.Pause(b.t.Context(), tenure.Reason{}))
+			sleepUntil("01:30")
+			source := keyspace.DataPrefix + keyspace.JobSourceKey("shop/bill")
+			b.commit(store.Put(source, []byte(`{"v":1,"scope":"shop","digest":"1"}`), store.NoLease)) // as 0.11.0 rewrites it
+			b.serve("10", "01:40")
+			sleepUntil("01:50")
+			noError(b.t, view.Unpause(b.t.Context()))
+			sleepUntil("02:00")
+		}, runs: "00:10 01:10"},
 		"periods after a backfill": {func(b *billing) {
 			b.inOrder = 0
 			sleepUntil("02:00")
@@ -412,4 +466,31 @@ func TestInOrder(t *testing.T) {
 func (b *billing) commit(ops ...store.Op) {
 	_, err := b.st.Commit(b.t.Context(), store.Tx{Then: ops})
 	noError(b.t, err)
+}
+
+// clocked gives a store in memory a clock.
+type clocked struct{ store.Store }
+
+func (clocked) Now(context.Context) (time.Time, error) { return time.Now(), nil }
+
+func TestAWrongClockDoesNotDateTheLedger(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		b := &billing{t: t, st: clocked{memstore.New()}, name: "invoice"}
+		defer b.st.Close()
+		defer b.start("10")()
+		defer b.start("10")()
+		sleepUntil("00:05")
+		s, err := once.NewScheduler(b.st, once.SchedulerOptions{
+			Scope: "shop", Host: "ahead", Clock: func() time.Time { return time.Now().Add(24 * time.Hour) }, Warn: func(string, error) {},
+		})
+		noError(t, err)
+		noError(t, s.Set([]once.Task{{Name: "invoice", Schedule: b.parse("10 * * * *"), InOrder: 10, Work: b.work}}))
+		ctx, stop := context.WithTimeout(t.Context(), time.Minute)
+		defer stop()
+		noError(t, s.Run(ctx))
+		if j := b.job(); j.InOrder == 0 || !j.Due.Equal(onDayOne("00:10")) {
+			t.Errorf("the job with the limit %d is next due at %v", j.InOrder, j.Due)
+		}
+	})
 }

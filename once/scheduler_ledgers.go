@@ -69,7 +69,7 @@ func (g *reconciler) keepLedgers(ctx context.Context, s *scan, lost bool) (chang
 				return nil, false, err
 			}
 		case l == nil && theirs != nil, s.tasks[job].InOrder == 0:
-		case l != nil || g.mayStartOrder(s, job):
+		case g.allObey(s, job, l != nil) || l != nil:
 			key, value := ledgerKey(job), keyspace.Encode(g.updated(s, job, l))
 			if e := s.Entry(key); e == nil || !bytes.Equal(e.Value, value) {
 				changes = append(changes, change{
@@ -101,20 +101,24 @@ func (g *reconciler) recall(job string, stored, theirs *ledger, lost bool) *ledg
 	return stored
 }
 
-// mayStartOrder reports whether every replica that can run the job would obey a new ledger.
-func (g *reconciler) mayStartOrder(s *scan, job string) bool {
+// allObey reports whether every replica that can run the job obeys its ledger, or would obey a new one. It warns of any other.
+func (g *reconciler) allObey(s *scan, job string, hasLedger bool) bool {
 	for _, p := range s.peers {
 		var has string
-		if p.has(job) && p.Start == "" {
-			has = "release 0.11.0, which ignores the order; upgrade or stop it"
-		}
 		for _, v := range s.lineages[job].versions {
-			if p.has(v.job) {
+			if p.has(v.job) && !hasLedger {
 				has = fmt.Sprintf("it under the name %q; finish the rollout", v.job)
 			}
 		}
+		if p.has(job) && p.Start == "" {
+			has = "release 0.11.0, which ignores the order; upgrade or stop it"
+		}
 		if has != "" {
-			g.warnOnce(job, "order "+has, fmt.Errorf("the job does not run in order yet, because host %q has %s", p.Host, has))
+			effect := "does not run in order yet"
+			if hasLedger {
+				effect = "can run out of order"
+			}
+			g.warnOnce(job, effect+has, fmt.Errorf("the job %s, because host %q has %s", effect, p.Host, has))
 			return false
 		}
 	}

@@ -63,7 +63,8 @@ type Job struct {
 	Skipped []Skipped // the last 10 ranges of skipped times, oldest first
 
 	Source Source // as most recently recorded by a [Scheduler]
-	// Retired means that the job was removed from its schedulers. It is neither late nor failed, and has no next time.
+	// Retired means that the job was removed from its schedulers. It is neither late nor failed, and has no next time. A job with
+	// outstanding times is blocked instead.
 	Retired  bool
 	Replicas []string  // the hosts of the live schedulers that have the job, sorted
 	RetryAt  time.Time // when the last scheduled run will be retried, even after a manual run; in the past if due; zero if no retry is pending

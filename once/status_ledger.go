@@ -51,6 +51,10 @@ func (k *jobKeys) setOwed(j *Job, now time.Time) {
 	}
 	j.Late = false
 	if j.Retired {
+		if j.Owed > 0 && k.leading == 0 { // it stays in sight until an operator has dealt with these times
+			j.Retired, j.Blocked = false, "it was removed from its schedulers, or replaced by an unrelated job"
+			j.again, j.skip = jobrecord.AgainCommand(k.name, l.head(), false), jobrecord.SkipCommand(k.name, now)
+		}
 		return
 	}
 	head := l.head()

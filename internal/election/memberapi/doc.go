@@ -1,4 +1,4 @@
-// Package memberapi exposes the private parts of a member to packages shard and once, and to the tenure command.
+// Package memberapi exposes the private parts of a member to packages shard, once and service, and to the tenure command.
 //
 // # Private channels
 //
@@ -37,16 +37,18 @@
 //	connpool.loginContext    the pool of pgstore       its hook BeforeConnect    the same
 //	connpool.identityKey     the pool of pgstore       its hook BeforeConnect    the same
 //
-// Packages tenure, once and kubestore set these variables during initialization, because internal packages cannot import them:
+// Packages tenure, shard, once and kubestore set these variables during initialization, because internal packages cannot import them:
 //
 //	variable                 called by                           gives
 //	memberapi.MemberOf       once; shard; cluster; web; "run"    the private parts of a member
 //	memberapi.SessionOf      once; shard; cluster; service       the session of a term
 //	memberapi.SessionlessOf  once                                the parts of a member that need no session
+//	memberapi.EndHungTerm    service                             the end of a hung leader's term, with a cause
+//	memberapi.EndHungShard   service                             the same for a shard
 //	memberapi.SetPlanner     shard                               the right to campaign for the name of a group
 //	memberapi.SetOfGroup     shard                               no second report of a stuck shard
 //	memberapi.SetCall        "once"; the agent                   the private settings of once.Options
-//	memberapi.SetScheduler   "cron"                              those of once.SchedulerOptions
+//	memberapi.SetScheduler   "cron"; service                     those of once.SchedulerOptions
 //	memberapi.CheckFree      the agent                           the first step of TryLead, without a member
 //	memberapi.MarksOf        "jobs"; "drain"                     the private part of a run's record
 //	memberapi.NewJobReader   snapshot                            the jobs of a store, without holding all their records

@@ -32,6 +32,9 @@ func (a Again) Times(ctx context.Context, st store.Store, name string, texts []s
 			return nil, a.invalid("the job runs its times in order, and will run this one by itself after %s has succeeded or is skipped; leave it out",
 				jobrecord.Stamp(job.Outstanding[0]))
 		}
+		if r := job.Last; job.InOrder > 0 && r != nil && r.State == once.Running && r.At.Equal(times[i]) {
+			return nil, a.invalid("that time is running now, and would run a second time; wait for its result")
+		}
 	}
 	slices.SortFunc(times, time.Time.Compare)
 	return slices.CompactFunc(times, time.Time.Equal), nil
