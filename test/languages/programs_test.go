@@ -33,22 +33,22 @@ type manualProgram struct {
 
 // notRestarted says why no manualProgram has these sources.
 var notRestarted = map[string]string{
-	"examples/raftkv":            "its store is its own Raft log",
-	"examples/scheduler":         "it embeds its store",
-	"examples/kubernetes":        "manifests, which test/pods runs",
-	"examples/kustomize":         "manifests, which test/pods runs",
-	"examples/systemd":           "units, which test/hosts runs",
-	"attempt.py":                 "it tries once, and is meant to end with its term",
-	"pm2/ecosystem.config.js":    "settings for cron.mjs",
-	"web/app.py":                 "it leads only under a server for development",
-	"next/standalone.js":         "settings of a build",
-	"pytest/app.py":              "a unit test over SQLite",
-	"pytest/conftest.py":         "a unit test over SQLite",
-	"pytest/test_app.py":         "a unit test over SQLite",
-	"vitest/app.js":              "a unit test over SQLite",
-	"vitest/app.test.js":         "a unit test over SQLite",
-	servicePage + " go 2":        "a unit test over memstore",
-	"docs/guide/testing.md go 1": "a unit test over memstore",
+	"examples/raftkv":         "its store is its own Raft log",
+	"examples/scheduler":      "it embeds its store",
+	"examples/kubernetes":     "manifests, which test/pods runs",
+	"examples/kustomize":      "manifests, which test/pods runs",
+	"examples/systemd":        "units, which test/hosts runs",
+	"attempt.py":              "it tries once, and is meant to end with its term",
+	"pm2/ecosystem.config.js": "settings for cron.mjs",
+	"web/app.py":              "it leads only under a server for development",
+	"next/standalone.js":      "settings of a build",
+	"pytest/app.py":           "a unit test over SQLite",
+	"pytest/conftest.py":      "a unit test over SQLite",
+	"pytest/test_app.py":      "a unit test over SQLite",
+	"vitest/app.js":           "a unit test over SQLite",
+	"vitest/app.test.js":      "a unit test over SQLite",
+	servicePage + " go 2":     "a unit test over memstore",
+	outboxPage + " go 1":      "functions without a main, which TestOutboxAppliesEachEventOnce runs",
 }
 
 // manualSources returns the folders of examples and the blocks that can be programs. The key of a block is the file
