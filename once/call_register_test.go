@@ -8,12 +8,14 @@ import (
 	"testing"
 	"time"
 
+	"github.com/tenure-go/tenure/internal/testenv"
 	"github.com/tenure-go/tenure/once"
 )
 
 // Each step is "TIME HOST SCHEDULE", with the time counted from midnight. It starts the host's replica, or changes its schedule. Without a
 // schedule it stops the replica. A host named "once" calls Do instead. Missed times are given in hours since that midnight.
 func TestMissedTimesAndChangesOfSchedule(t *testing.T) {
+	testenv.Slow(t)
 	t.Parallel()
 	const one, three, four, late, hourly = " 0 1 * * *", " 0 3 * * *", " 0 4 * * *", " 0 22 * * *", " 0 * * * *"
 	for _, c := range []struct {

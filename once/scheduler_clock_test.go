@@ -13,6 +13,7 @@ import (
 
 	"github.com/tenure-go/tenure"
 	"github.com/tenure-go/tenure/internal/format/keyspace"
+	"github.com/tenure-go/tenure/internal/testenv"
 	"github.com/tenure-go/tenure/once"
 	"github.com/tenure-go/tenure/store"
 	"github.com/tenure-go/tenure/store/faultstore"
@@ -141,6 +142,7 @@ func (c *clockTest) wantWarning(name string, facts ...string) {
 }
 
 func TestWrongHostClockIsOutvoted(t *testing.T) {
+	testenv.Slow(t)
 	for off, differs := range map[time.Duration]string{oneDay: "ahead", -oneDay: "behind", 40 * time.Minute: "ahead"} {
 		for _, right := range []string{"a", "ab"} {
 			for _, jumps := range []bool{false, true} {

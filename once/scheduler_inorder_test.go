@@ -14,6 +14,7 @@ import (
 
 	"github.com/tenure-go/tenure"
 	"github.com/tenure-go/tenure/internal/format/keyspace"
+	"github.com/tenure-go/tenure/internal/testenv"
 	"github.com/tenure-go/tenure/once"
 	"github.com/tenure-go/tenure/store"
 	"github.com/tenure-go/tenure/store/memstore"
@@ -447,6 +448,9 @@ func TestInOrder(t *testing.T) {
 		} {
 			t.Run(name+"/"+kind, func(t *testing.T) {
 				t.Parallel()
+				if kind == "small" {
+					testenv.Slow(t)
+				}
 				synctest.Test(t, func(t *testing.T) {
 					b := &billing{t: t, st: open(), name: "invoice", inOrder: 10}
 					defer b.st.Close()

@@ -29,7 +29,7 @@ func (r remote) Capabilities() store.Capabilities {
 // ignoreContext prints what the store says about its term, and hangs.
 func ignoreContext[T tenure.Term](read func() (any, error)) func(context.Context, T) error {
 	return service.Loop(time.Second, 10*time.Second, func(context.Context, T) error {
-		for seconds := 0; seconds < 60; seconds++ {
+		for seconds := range 60 {
 			state, err := read()
 			fmt.Printf("second %d: %+v %v\n", seconds, state, err)
 			pass(time.Second + time.Millisecond)
