@@ -384,7 +384,7 @@ func (m *Member) termEnded(l *Leadership) {
 	m.history.ended(l)
 	args := l.s.withLastError(cause, "election", info.Election, "member", info.Member, "token", info.Token, "cause", cause)
 	m.notify(func() {
-		m.opts.Logger.Log(l.ctx, warn.LevelOfEnd(cause), "term ended", args...)
+		m.opts.Logger.Log(l.ctx, warn.LevelOfEnd(cause), warn.TermEnded, args...)
 		if f := m.opts.Trace.Ended; f != nil {
 			f(info, cause)
 		}

@@ -62,6 +62,7 @@ type Leadership struct {
 	released atomic.Bool               // the term's work has stopped
 	running  atomic.Pointer[late.Call] // the user's function that runs in this term, if any
 	nested   late.Nested
+	hangs    late.Signal // see memberapi.EndHungTerm
 	// stopped is closed when the function given to Lead has returned, or when the caller of Campaign has resigned.
 	stopped  chan struct{}
 	stopOnce sync.Once

@@ -61,7 +61,7 @@ func (e *troubleEnds) round(r RoundInfo) {
 		return
 	}
 	for election := range e.endangered {
-		e.log("the term was renewed in time", "election", election)
+		e.log(warn.TermRenewed, "election", election)
 	}
 	clear(e.endangered)
 }
@@ -76,7 +76,7 @@ func (e *troubleEnds) ended(t TermInfo, cause error) {
 
 func (e *troubleEnds) elected(t TermInfo) {
 	if at, lost := e.lost[t.Election]; lost && time.Since(at) <= lostTermMemory {
-		e.log("leads again", "election", t.Election, "token", t.Token, "without_term", warn.Rounded(time.Since(at)))
+		e.log(warn.LeadsAgain, "election", t.Election, "token", t.Token, "without_term", warn.Rounded(time.Since(at)))
 	}
 	delete(e.lost, t.Election)
 }

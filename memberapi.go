@@ -23,6 +23,7 @@ func init() { //nolint:gochecknoinits // package memberapi cannot import this on
 	memberapi.EndHungTerm = func(term any, cause error) bool {
 		l, ok := term.(*Leadership)
 		if ok {
+			l.hangs.Close()
 			l.resign(cause)
 		}
 		return ok

@@ -120,7 +120,7 @@ func (m *Member) duplicateWait(owner keyspace.Member, atMost time.Duration) {
 func (m *Member) warnOfExpiry(l *Leadership, left time.Duration) {
 	info := l.info()
 	m.notify(func() {
-		m.opts.Logger.Warn("the term may end soon", "election", info.Election, "member", info.Member, "token", info.Token, "left", left)
+		m.opts.Logger.Warn(warn.TermEndangered, "election", info.Election, "member", info.Member, "token", info.Token, "left", left)
 		if f := m.opts.Trace.Warning; f != nil {
 			f(info, left)
 		}

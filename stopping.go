@@ -71,7 +71,7 @@ func (l *Leadership) runs(function any) (returned func()) {
 func (l *Leadership) lateWork(done, cancel <-chan struct{}) late.Work {
 	m, ended := l.s.m, time.Now()
 	return late.Work{
-		Limits: l.c.limits, Term: l, Done: done, Cancel: cancel, Running: l.running.Load, Nested: &l.nested, Idle: l.isIdle,
+		Limits: l.c.limits, Term: l, Done: done, Cancel: cancel, Hangs: l.hangs.C(), Running: l.running.Load, Nested: &l.nested, Idle: l.isIdle,
 		Overran: func() { m.overran(l, l.c.limits.Drain) },
 		Report: func() func() {
 			m.unstopped.SetSince(l.c.election, fmt.Sprintf("the term with token %d has ended, but its work has not returned; end the process", l.token), ended)

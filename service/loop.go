@@ -15,7 +15,8 @@ import (
 // A hung loop would keep its term, because the process still renews the lease. So if one round takes longer than limit, the term ends with
 // [tenure.ErrUnhealthy], which cancels the round's context. The election's history, or the shard's status, says why, and another replica
 // takes over once the round has returned. If it does not return within the DrainTimeout, 30 s by default, the process exits; see
-// [tenure.Options.NeverExit]. Set limit above the outages that a round should wait out.
+// [tenure.Options.NeverExit]. A shard that then hangs on its next holder too is only reported as stuck, so that one bad tenant does not end
+// every replica. Set limit above the outages that a round should wait out.
 //
 // Loop panics if pause or limit is not positive.
 func Loop[T tenure.Term](pause, limit time.Duration, round func(context.Context, T) error) func(context.Context, T) error {
@@ -26,7 +27,7 @@ func Loop[T tenure.Term](pause, limit time.Duration, round func(context.Context,
 	return func(ctx context.Context, t T) error {
 		timed := func() error {
 			timer := time.AfterFunc(limit, func() {
-				if ctx.Err() == nil && !memberapi.EndHungTerm(t, hung) && !memberapi.EndHungShard(t, hung) {
+				if !memberapi.EndHungTerm(t, hung) && !memberapi.EndHungShard(t, hung) {
 					_ = t.Resign(ctx) // another kind of term, which cannot record a cause
 				}
 			})

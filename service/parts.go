@@ -2,10 +2,12 @@ package service
 
 import (
 	"context"
+	"crypto/rand"
 	"errors"
 	"fmt"
 	"reflect"
 	"slices"
+	"strings"
 	"sync"
 
 	"github.com/tenure-go/tenure"
@@ -46,10 +48,10 @@ type group struct {
 // Schedule makes [Service.Run] run a [once.Scheduler] with these tasks, on every replica. Run reports invalid arguments. Schedule panics if
 // it is called twice, or after Run.
 //
-// The jobs have a member of their own, whose ID is the service's with "/jobs" appended. It has the settings in [Options.Member], except for
-// those that you set in opts.Member. If neither has a TTL, the jobs get their longer default. Both members call Health, possibly at the same
-// time, but only the first calls the Trace. After [tenure.Drain] of the service's ID, the replica begins no run, and finishes those in
-// progress.
+// The jobs have a member of their own, whose ID begins with the service's. It has the settings in [Options.Member], except for the peers,
+// the history, and those that you set in opts.Member. If neither has a TTL, the jobs get their longer default. Both members call Health,
+// possibly at the same time, but only the first calls the Trace. After [tenure.Drain] of the service's ID, the replica begins no run, and
+// finishes those in progress.
 func (s *Service) Schedule(opts once.SchedulerOptions, tasks ...once.Task) {
 	s.add(func() {
 		if s.jobs != nil {
@@ -99,7 +101,9 @@ func (s *Service) begin(leads bool) error {
 // member. If only is true, that member does not join, so the jobs' member stands in for it.
 func (s *Service) newScheduler(member tenure.Options, only bool) (*once.Scheduler, *web.Member, error) {
 	opts := s.jobs.opts
-	member.ID, member.TTL = keyspace.JobsMember(member.ID), s.givenTTL
+	member.ID, member.TTL = keyspace.JobsMember(member.ID, strings.ToLower(rand.Text()[:6])), s.givenTTL
+	member.History = false                                                  // each run has a record
+	member.PeerListen, member.PeerAdvertise, member.PeerTimeout = "", "", 0 // a short stall would abort a run
 	if !only {
 		member.Trace = nil // its callbacks may rely on being called one at a time
 	}
@@ -138,7 +142,11 @@ func (s *Service) prepare(leads bool) (member *tenure.Options, scheduler *once.S
 	opts := s.opts.Member
 	opts.Trace = tenure.MultiTrace(s.opts.Metrics.Trace(), opts.Trace)
 	if s.jobs != nil || s.groups != nil {
-		opts.Logger = warn.OncePerOutage(opts.Logger)
+		opts.Logger = warn.OncePerOutage(opts.Logger, func(election string) bool {
+			return slices.ContainsFunc(s.groups, func(g group) bool {
+				return election == g.name || strings.HasPrefix(election, keyspace.GroupMembers(g.name))
+			})
+		})
 	}
 	var probed []web.Pages
 	if leads || s.groups != nil {

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/tenure-go/tenure"
+	"github.com/tenure-go/tenure/internal/status/snapshot"
 	"github.com/tenure-go/tenure/internal/testenv"
 	"github.com/tenure-go/tenure/once"
 	"github.com/tenure-go/tenure/service"
@@ -93,7 +94,8 @@ func TestAnOutageIsLoggedOnce(t *testing.T) {
 				}
 				testenv.Check(t, stop())
 				count := func(a, b string) int { return strings.Count(log.String(), a) + strings.Count(log.String(), b) }
-				if count("without the store\"", "store is unavailable\"") != 2 || count("outage is over", "available again") != 2 {
+				if count("without the store\"", "store is unavailable\"") != 2 || count("outage is over", "available again") != 2 ||
+					count("election=g ", "election=g/") > 0 {
 					t.Errorf("two outages of %v:\n%s", outage, &log)
 				}
 			})
@@ -101,20 +103,31 @@ func TestAnOutageIsLoggedOnce(t *testing.T) {
 	}
 }
 
-func TestTheProbesCoverTheJobs(t *testing.T) {
+func TestTheProbesCoverAllParts(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		st := memstore.New()
+		st := faultstore.New(memstore.New())
 		defer st.Close()
-		earlier, err := tenure.Join(t.Context(), st, tenure.Options{ID: "a/jobs"})
-		testenv.Check(t, err)
+		admitJobs := st.Inject(faultstore.Fault{Kind: faultstore.Fail, Ops: faultstore.OpCommit, Match: func(c faultstore.Call) bool {
+			return slices.ContainsFunc(c.Tx.Then, func(op store.Op) bool { return strings.Contains(op.Key, "jobs-") })
+		}})
+		var hasTable atomic.Bool
 		svc := named(st, "a")
 		svc.Schedule(once.SchedulerOptions{}, countRuns(new(atomic.Int32)))
+		svc.Shard("g", shard.Options{List: func(context.Context) ([]string, error) {
+			if !hasTable.Load() {
+				return nil, errors.New("no such table")
+			}
+			return []string{"acme"}, nil
+		}}, hold)
 		stop := start(t, svc, idle)
 		expect(t, svc.Handler(), "/leader/a%2Fb", 200, "")
 		expect(t, svc.Handler(), "/readyz", 503, "the member of the jobs")
-		expect(t, svc.Handler(), "/healthz", 200, "") // a restart would not end the wait for its ID
-		testenv.Check(t, earlier.Close())
-		pass(10 * time.Second)
+		admitJobs()
+		pass(time.Minute)
+		expect(t, svc.Handler(), "/readyz", 503, "has not joined the group")
+		expect(t, svc.Handler(), "/healthz", 200, "") // a restart would not create the table
+		hasTable.Store(true)
+		pass(time.Minute)
 		expect(t, svc.Handler(), "/readyz", 200, "")
 		testenv.Check(t, stop())
 	})
@@ -136,6 +149,9 @@ func TestADrainOfTheServiceCoversItsJobs(t *testing.T) {
 		pass(70 * time.Second)
 		testenv.Check(t, tenure.Drain(t.Context(), st, "a", tenure.Reason{}))
 		pass(3 * time.Minute)
+		if drains, err := snapshot.ReadDrains(t.Context(), st); err != nil || len(drains[0].Members) != 2 {
+			t.Errorf("want a drain of both members, got %+v, %v", drains, err)
+		}
 		j, err := once.ReadJob(t.Context(), st, "job")
 		if err != nil || finished.Load() != 1 || !strings.Contains(j.WhyMissed(j.LastMissed), "a was drained") {
 			t.Errorf("%d runs have finished, want only the one that had begun; %+v, %v", finished.Load(), j, err)

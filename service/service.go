@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/tenure-go/tenure"
+	"github.com/tenure-go/tenure/internal/election/memberapi"
 	"github.com/tenure-go/tenure/internal/election/warn"
 	"github.com/tenure-go/tenure/internal/status/web"
 	"github.com/tenure-go/tenure/store"
@@ -102,7 +103,17 @@ func (s *Service) pages() web.Pages {
 		return nil
 	}
 	pages.Healthy = func() error { return probe(func(p web.Pages) error { return p.Healthy() }) }
-	pages.Ready = func(ctx context.Context) error { return probe(func(p web.Pages) error { return p.Ready(ctx) }) }
+	pages.Ready = func(ctx context.Context) error {
+		if err := probe(func(p web.Pages) error { return p.Ready(ctx) }); err != nil {
+			return err
+		}
+		for _, g := range s.groups { // a member has joined, so they no longer change
+			if !memberapi.InGroup(s.Member(), g.name) {
+				return fmt.Errorf("has not joined the group %q yet; the log says why", g.name)
+			}
+		}
+		return nil
+	}
 	pages.Member = func() (any, error) { return members()[0].Member() }
 	return pages
 }
@@ -114,7 +125,7 @@ func (s *Service) pages() web.Pages {
 //	/livez                        200, even while the store is unreachable
 //	/healthz                      503 if Run has not reached the store, or a member has lost its session, has ended,
 //	                              or a dead leader's transaction blocks it
-//	/readyz                       the same, and also 503 until all members have joined
+//	/readyz                       the same, and also 503 until all members have joined, and all groups exist
 //	/metrics                      for Prometheus, if Options.Metrics comes from promtrace.ForService
 //	/v1/member                    this member
 //	/v1/elections                 all elections

@@ -8,6 +8,7 @@ import (
 	"maps"
 	"slices"
 	"strconv"
+	"strings"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -319,6 +320,9 @@ func (h *holder) start(s *state, shard string, index int) {
 	}
 	t.health, _ = s.failure(shard)
 	t.health.Setbacks = max(t.health.Setbacks, h.unstored[shard])
+	if strings.HasPrefix(t.health.Error, tenure.ErrUnhealthy.Error()) {
+		t.hungBefore = time.Now()
+	}
 	if s.spec.Count > 0 {
 		t.epoch = s.specRev
 	} else if number, err := strconv.Atoi(shard); err == nil && s.stored.Slots {

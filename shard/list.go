@@ -1,6 +1,7 @@
 package shard
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -47,19 +48,32 @@ func isListError(err error) bool {
 var errHasCount = invalid("the group has a count, but Options.List supplies names; choose another name for the group, " +
 	"or stop its members and delete it with tenure shards --delete or shard.Delete")
 
-// listNames returns the sorted result of Options.List, or a listError.
-func (r *runner) listNames(ctx context.Context) ([]string, error) {
+// listNames returns the sorted, distinct names from Options.List, or a listError. One bad row must not keep all other tenants from being
+// added or removed, so it only reports invalid names and leaves them out, unless no valid one remains.
+func (r *runner) listNames(ctx context.Context, token tenure.Token) ([]string, error) {
 	names, err := r.callList(ctx)
+	var bad error
+	names = slices.DeleteFunc(names, func(n string) bool {
+		why := name.Check("shard name", n, MaxName)
+		if why != nil && bad == nil {
+			bad = invalid("the name that begins with %.40q gets no shard: %w", n, why)
+		}
+		return why != nil
+	})
+	slices.SortFunc(names, name.Compare)
+	names = slices.Compact(names)
+	if len(names) == 0 {
+		err = cmp.Or(err, bad)
+	}
 	if err == nil {
 		err = checkSpec(r.Store, r.group, Spec{Names: names})
-		if i := slices.IndexFunc(names, func(n string) bool { return len(n) > MaxName }); i >= 0 {
-			err = fmt.Errorf("the name that begins with %.40q: %w", names[i], checkSpec(r.Store, r.group, Spec{Names: names[i : i+1]}))
-		}
 	}
 	if err != nil {
 		return nil, listError{fmt.Errorf("list the shards: %w", err)}
 	}
-	slices.SortFunc(names, name.Compare)
+	if bad != nil {
+		r.reportList(token, bad)
+	}
 	return names, nil
 }
 
@@ -104,7 +118,7 @@ func (r *runner) awaitList() {
 	}
 }
 
-// reportList reports that the list could not be updated. Trace.Failed gets every failure, and the log one per minute.
+// reportList reports that the stored shards differ from the list. Trace.Failed gets every failure, and the log one per minute.
 func (r *runner) reportList(token tenure.Token, err error) {
 	r.Failed(r.group, token, err)
 	if r.listWarnings.Due("", time.Minute) {
@@ -123,7 +137,7 @@ func (p *planner) followList(ctx context.Context) error {
 		if failingSince.IsZero() {
 			failingSince = time.Now()
 		}
-		names, err := p.listNames(ctx)
+		names, err := p.listNames(ctx, p.term.Token())
 		if err == nil {
 			failingSince = time.Time{}
 			err = p.storeList(ctx, names)

@@ -138,16 +138,15 @@ func TestUnchangedListSendsNoRequest(t *testing.T) {
 
 func TestFailingListRemovesNoShard(t *testing.T) {
 	for warning, spoil := range map[string]func(*table){
-		"database is down":         func(t *table) { t.fail(errDatabase) },
-		"closed":                   func(t *table) { t.fail(store.ErrClosed) },
-		"boom":                     func(t *table) { t.do(func(context.Context) ([]string, error) { panic("boom") }) },
-		"exited":                   func(t *table) { t.do(func(context.Context) ([]string, error) { runtime.Goexit(); return nil, nil }) },
-		"within 30s":               func(t *table) { t.do(func(ctx context.Context) ([]string, error) { <-ctx.Done(); return nil, nil }) },
-		"empty shard name":         func(t *table) { t.set("x", "") },
-		`duplicate shard name "x"`: func(t *table) { t.set("x", "x") },
-		`"\xff" is not UTF-8`:      func(t *table) { t.set("\xff") },
-		`begins with "long`:        func(t *table) { t.set(strings.Repeat("long", 100)) },
-		"100001 shards":            func(t *table) { t.set(numbers(shard.MaxCount + 1)...) },
+		"database is down":    func(t *table) { t.fail(errDatabase) },
+		"closed":              func(t *table) { t.fail(store.ErrClosed) },
+		"boom":                func(t *table) { t.do(func(context.Context) ([]string, error) { panic("boom") }) },
+		"exited":              func(t *table) { t.do(func(context.Context) ([]string, error) { runtime.Goexit(); return nil, nil }) },
+		"within 30s":          func(t *table) { t.do(func(ctx context.Context) ([]string, error) { <-ctx.Done(); return nil, nil }) },
+		"empty shard name":    func(t *table) { t.set("") },
+		`"\xff" is not UTF-8`: func(t *table) { t.set("\xff") },
+		`begins with "long`:   func(t *table) { t.set(strings.Repeat("long", 100)) },
+		"100001 shards":       func(t *table) { t.set(numbers(shard.MaxCount + 1)...) },
 	} {
 		t.Run(warning, func(t *testing.T) {
 			withCrew(t, crewStores["registers"], 0, func(c *crew) {
@@ -166,6 +165,17 @@ func TestFailingListRemovesNoShard(t *testing.T) {
 			})
 		})
 	}
+}
+
+func TestABadNameDoesNotFreezeTheList(t *testing.T) {
+	withCrew(t, crewStores["registers"], 0, func(c *crew) {
+		tenants := useTable(c, "x", "y")
+		a := c.add("a")
+		tenants.set("z", strings.Repeat("long", 100), "x", "z")
+		c.pass(2 * listRound)
+		c.wantRunning("x", "z")
+		c.wantWarning(a, `begins with "long`)
+	})
 }
 
 func TestListTooLongForASmallStoreRemovesNoShard(t *testing.T) {

@@ -46,9 +46,10 @@ type Options struct {
 	// A former planner cannot store its list, and the list doesn't change while the group is paused. A missing group is created only once
 	// List has succeeded.
 	//
-	// If List fails, panics, takes more than 30 s, or returns invalid, duplicate or too many names, the shards stay as they are, and Warn
-	// gets the error. After 30 s of failures, the planner's term ends as failed, and the next member tries. If List ignores its context,
-	// its result is discarded, Run doesn't call it again until it has returned, and Run may return before it.
+	// If List fails, panics, takes more than 30 s, or returns too many or only invalid names, the shards stay as they are, and Warn gets
+	// the error. An invalid name among valid ones, such as one longer than [MaxName], is reported and left out. After 30 s of failures, the
+	// planner's term ends as failed, and the next member tries. If List ignores its context, its result is discarded, Run doesn't call it
+	// again until it has returned, and Run may return before it.
 	//
 	// List can replace Names in a rolling deployment: a member with List takes over from a planner without it. Run refuses a group that
 	// has a count or slots.
@@ -214,6 +215,7 @@ type runner struct {
 	listWarnings warn.Repeats
 
 	done     chan struct{} // closed when the member has left the group
+	entered  atomic.Bool   // the group exists, and the member campaigns in it
 	detached atomic.Bool   // Run has returned, but the member is still leaving in the background
 
 	terms sync.Map     // shard name -> latest *Term whose function hasn't returned; read by Holding
@@ -303,6 +305,7 @@ func (r *runner) serve(ctx context.Context) error {
 	r.mirror.remembered = stored
 	wg.Go(func() { r.mirror.follow(following) })
 	wg.Go(func() { r.mirror.audit(following) })
+	r.entered.Store(true)
 	return r.campaign(ctx)
 }
 

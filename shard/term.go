@@ -10,6 +10,7 @@ import (
 
 	"github.com/tenure-go/tenure"
 	"github.com/tenure-go/tenure/internal/election/failover"
+	"github.com/tenure-go/tenure/internal/election/late"
 	"github.com/tenure-go/tenure/internal/election/memberapi"
 	"github.com/tenure-go/tenure/internal/election/termctx"
 	"github.com/tenure-go/tenure/internal/format/keyspace"
@@ -41,6 +42,8 @@ type Term struct {
 	deposed      atomic.Pointer[time.Time] // set by Depose: the time after which the shard may be given back
 	resigned     atomic.Bool               // Resign ended the term
 	hung         atomic.Bool               // memberapi.EndHungShard ended the term
+	hangs        late.Signal               // closed if the process should exit for that
+	hungBefore   time.Time                 // when the term began, if the shard's last failure was a hang; else zero
 
 	health failure // the last failure record queued; owned by the holder's goroutine
 }
@@ -51,11 +54,26 @@ func init() { //nolint:gochecknoinits // package memberapi cannot import this on
 	memberapi.EndHungShard = func(term any, cause error) bool {
 		t, ok := term.(*Term)
 		if ok {
-			t.hung.Store(true)
-			t.end(cause)
+			t.endHung(cause)
 		}
 		return ok
 	}
+	memberapi.InGroup = func(member any, group string) bool {
+		r, _ := runs.Load(runKey{member.(*tenure.Member), group})
+		return r != nil && r.(*runner).entered.Load()
+	}
+}
+
+// endHung implements memberapi.EndHungShard. If the shard has only just hung in its previous term, the cause is the shard and not the
+// process. Another exit would then just take the next holder's other work with it.
+func (t *Term) endHung(cause error) {
+	if t.ctx.Err() == nil {
+		t.hung.Store(true)
+	}
+	if time.Since(t.hungBefore) > time.Hour {
+		t.hangs.Close()
+	}
+	t.end(cause)
 }
 
 // Group returns the name of the group.

@@ -132,9 +132,7 @@ func (h *holder) awaitStop(t *Term, done <-chan struct{}, running func() *late.C
 	w, since, unstuck := h.Late, time.Now(), func() {}
 	w.Term, w.Done, w.Running, w.Nested, w.Drain = t, done, running, nested, h.opts.DrainTimeout
 	w.Args = []any{"group", h.group, "shard", t.name, "token", t.token}
-	if t.hung.Load() && w.Exit > 0 {
-		w.Hung, w.ExitIfHung = w.Drain, true
-	}
+	w.Hangs, w.ExitIfHung = t.hangs.C(), w.Exit > 0
 	w.Overran = func() {
 		unstuck = h.stuck.Add(t.name, since)
 		h.Overran(h.group, t.token, h.opts.DrainTimeout)

@@ -123,7 +123,7 @@ var directions = []struct {
 		why: "promtrace -> tenure: metrics of any store are the same"},
 	{unit: "examples/*", may: []string{".", "cluster", "embedded", "promtrace", "raftlead", "route", "service", "shard", "store", "store/*", "tenuretest"},
 		why: "examples are copied: they import what their readers can"},
-	{unit: "service", may: []string{".", "once", "shard", "store", "store/storeurl", "internal/concurrency/retry", "internal/format/keyspace", "internal/election/memberapi", "internal/election/warn", "internal/status/web"}, tests: []string{"route", "store/memstore", "store/faultstore"},
+	{unit: "service", may: []string{".", "once", "shard", "store", "store/storeurl", "internal/concurrency/retry", "internal/format/keyspace", "internal/election/memberapi", "internal/election/warn", "internal/status/web"}, tests: []string{"route", "store/memstore", "store/faultstore", "internal/status/snapshot"},
 		why: "service -> tenure: a service runs over any store, and its program chooses routing and metrics"},
 	{unit: "route", may: []string{".", "store", "internal/concurrency/httpabort", "internal/election/errclass", "internal/format/name", "internal/concurrency/retry", "internal/election/termctx", "internal/election/warn"}, tests: []string{"store/memstore"},
 		why: "route -> tenure: requests reach the leader over any store"},

@@ -10,6 +10,7 @@
 //	stopping   the lease no longer keeps others from leading     unsafe
 //	stopping   Limits.Drain has passed                           stopping, and the overrun is reported
 //	stopping   Limits.Hung has passed                            vacating with Limits.ExitIfHung; else reported
+//	stopping   Work.Hangs is closed, and Drain has passed        the same
 //	unsafe     Limits.Exit has passed                            exiting; without that limit, a warning instead
 //	vacating   the successor has been told, or time is up        exiting
 //	exiting    the reason has been logged, or time is up         dead
@@ -26,6 +27,7 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
+	"sync"
 	"time"
 
 	"github.com/tenure-go/tenure/internal/election/protocol"
@@ -91,6 +93,7 @@ type Work struct {
 	Term   Term
 	Done   <-chan struct{} // closed when the work has returned
 	Cancel <-chan struct{} // closed when nobody needs to time it any longer
+	Hangs  <-chan struct{} // closed when the program itself says that it hangs; Drain then replaces Hung
 
 	Running func() *Call // returns the user's function that runs now, or nil
 	Nested  *Nested      // may be nil
@@ -110,6 +113,7 @@ type Work struct {
 func (w Work) Await() {
 	overrun, hungAfter := after(w.Drain), w.hungAfter()
 	check := time.After(0)
+	hangs, overran := w.Hangs, false
 	var hung, overdue <-chan time.Time
 	warned, excused, withdraw := false, false, func() {}
 	defer func() { withdraw() }()
@@ -141,7 +145,13 @@ func (w Work) Await() {
 				warned = true
 				w.Warn("the work goes on after its term was lost, perhaps beside the next leader; make it return when its context ends, or exit", w.Args...)
 			}
+		case <-hangs:
+			hangs, hungAfter = nil, w.Drain
+			if overran {
+				hung = time.After(0)
+			}
 		case <-overrun:
+			overran = true
 			if hungAfter == w.Drain {
 				w.exitIfHung(hungAfter)
 			}
@@ -159,6 +169,24 @@ func (w Work) Await() {
 			}
 		}
 	}
+}
+
+// Signal is a channel that can be closed more than once. The zero value is open.
+type Signal struct {
+	made, closed sync.Once
+	c            chan struct{}
+}
+
+// C returns the channel.
+func (s *Signal) C() <-chan struct{} {
+	s.made.Do(func() { s.c = make(chan struct{}) })
+	return s.c
+}
+
+// Close closes the channel.
+func (s *Signal) Close() {
+	s.C()
+	s.closed.Do(func() { close(s.c) })
 }
 
 // after is like time.After, but never fires if d is zero.

@@ -45,6 +45,7 @@
 //	memberapi.SessionlessOf  once                                the parts of a member that need no session
 //	memberapi.EndHungTerm    service                             the end of a hung leader's term, with a cause
 //	memberapi.EndHungShard   service                             the same for a shard
+//	memberapi.InGroup        service                             whether a member has joined its group
 //	memberapi.SetPlanner     shard                               the right to campaign for the name of a group
 //	memberapi.SetOfGroup     shard                               no second report of a stuck shard
 //	memberapi.SetCall        "once"; the agent                   the private settings of once.Options

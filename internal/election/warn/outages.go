@@ -3,6 +3,7 @@ package warn
 import (
 	"context"
 	"log/slog"
+	"slices"
 	"sync"
 	"time"
 )
@@ -19,15 +20,25 @@ const (
 	WaitOver         = "the wait is over"
 )
 
+// The messages about a term in an outage.
+const (
+	TermEndangered = "the term may end soon"
+	TermRenewed    = "the term was renewed in time"
+	TermEnded      = "term ended"
+	LeadsAgain     = "leads again"
+)
+
 // OncePerOutage returns a logger for several members that share a store. Each of them notices an outage, in more than one way. So the logger
-// passes on only the first line about its start, the first about its end, and a reminder every few minutes. l may be nil.
-func OncePerOutage(l *slog.Logger) *slog.Logger {
-	return slog.New(oncePerOutage{Logger(l).Handler(), new(openIncidents)})
+// passes on only the first line about its start, the first about its end, and a reminder every few minutes. It also drops the warnings
+// about the terms of the elections that shard groups use internally, which only repeat that the session was lost. l may be nil.
+func OncePerOutage(l *slog.Logger, isInternal func(election string) bool) *slog.Logger {
+	return slog.New(oncePerOutage{Logger(l).Handler(), new(openIncidents), isInternal})
 }
 
 type oncePerOutage struct {
 	slog.Handler
-	open *openIncidents
+	open       *openIncidents
+	isInternal func(election string) bool
 }
 
 // openIncidents holds when each incident was last logged, or zero if it is over.
@@ -60,16 +71,24 @@ func (o *openIncidents) isNews(message string) bool {
 }
 
 func (h oncePerOutage) Handle(ctx context.Context, r slog.Record) error {
-	if !h.open.isNews(r.Message) {
+	news := h.open.isNews(r.Message)
+	if r.Level == slog.LevelWarn && slices.Contains([]string{TermEndangered, TermRenewed, TermEnded, LeadsAgain}, r.Message) {
+		for attr := range r.Attrs {
+			news = news && (attr.Key != "election" || !h.isInternal(attr.Value.String()))
+		}
+	}
+	if !news {
 		return nil
 	}
 	return h.Handler.Handle(ctx, r)
 }
 
 func (h oncePerOutage) WithAttrs(attrs []slog.Attr) slog.Handler {
-	return oncePerOutage{h.Handler.WithAttrs(attrs), h.open}
+	h.Handler = h.Handler.WithAttrs(attrs)
+	return h
 }
 
 func (h oncePerOutage) WithGroup(name string) slog.Handler {
-	return oncePerOutage{h.Handler.WithGroup(name), h.open}
+	h.Handler = h.Handler.WithGroup(name)
+	return h
 }

@@ -64,14 +64,23 @@ func PauseKey(election string) string { return PausePrefix + Escape(election) }
 // DrainKey exists while the member is drained: it gives up leadership and does not accept it again.
 func DrainKey(member string) string { return DrainPrefix + Escape(member) }
 
-// JobsMember returns the ID of the member that runs the jobs of a service's replica.
-func JobsMember(replica string) string { return replica + "/jobs" }
+// JobsMember returns the ID of the member that runs the jobs of a service's replica. The nonce differs for each process, so that a restarted
+// replica need not wait for the long TTL of its jobs.
+func JobsMember(replica, nonce string) string { return replica + "/jobs-" + nonce }
+
+// ReplicaOf is the inverse of JobsMember. It returns "" for any other member.
+func ReplicaOf(member string) string {
+	if replica, _, ok := strings.CutLast(member, JobsMember("", "")); ok {
+		return replica
+	}
+	return ""
+}
 
 // JobDrainKeys returns the keys of the drains that keep a member from beginning a job. The first is the member's own. The argument host may be
 // empty.
 func JobDrainKeys(member, host string) []string {
 	keys := []string{DrainKey(member)}
-	if replica, ok := strings.CutSuffix(member, JobsMember("")); ok && replica != host {
+	if replica := ReplicaOf(member); replica != "" && replica != host {
 		keys = append(keys, DrainKey(replica))
 	}
 	if host != "" && host != member {

@@ -53,6 +53,13 @@ func ReadDrains(ctx context.Context, st store.Store) ([]Drain, error) {
 	if err != nil {
 		return nil, err
 	}
+	obeying := map[string][]string{} // the running members, by the name of each drain that applies to them
+	for _, e := range members.Entries {
+		id := keyspace.Unescape(strings.TrimPrefix(e.Key, keyspace.MembersPrefix))
+		for _, drained := range []string{id, keyspace.ReplicaOf(id)} {
+			obeying[drained] = append(obeying[drained], id)
+		}
+	}
 	var all []Drain
 	places := map[string]int{} // maps an undrain command to its index in all
 	for _, e := range orders.Entries {
@@ -71,8 +78,8 @@ func ReadDrains(ctx context.Context, st store.Store) ([]Drain, error) {
 		}
 		if ofHost {
 			all[i].ReasonJSON, all[i].Since = d.ReasonJSON, d.Since // repeating a host drain updates only the host's entry
-		} else if members.Entry(keyspace.MemberKey(id)) != nil {
-			all[i].Members = append(all[i].Members, id)
+		} else {
+			all[i].Members = append(all[i].Members, obeying[id]...)
 		}
 	}
 	slices.SortStableFunc(all, func(a, b Drain) int { return name.Compare(a.Name, b.Name) })

@@ -78,6 +78,10 @@ func NewDrain(c *cli.Flags) *cobra.Command {
 			if err := f.Check(); err != nil {
 				return cli.Usage(cmd, "%w", err)
 			}
+			if len(args) > 0 && keyspace.ReplicaOf(args[0]) != "" {
+				return cli.Usage(cmd, "draining %s would abort its running jobs; drain its service, %s, which lets them finish",
+					cli.Plain(args[0]), cli.Plain(keyspace.ReplicaOf(args[0])))
+			}
 			st, _, err := c.OpenForOrder(cmd)
 			if err != nil {
 				return err
@@ -187,7 +191,8 @@ func notef(cmd *cobra.Command, format string, args ...any) {
 func isUnknown(ctx context.Context, st store.Store, name string) bool {
 	ctx, cancel := context.WithTimeout(ctx, cli.HintTime)
 	defer cancel()
-	if members, err := st.List(ctx, store.Keys(keyspace.MemberKey(name), keyspace.MemberKey(keyspace.JobsMember(name)))); err != nil || len(members.Entries) > 0 {
+	q := store.Query{Keys: []string{keyspace.MemberKey(name)}, Prefixes: []string{keyspace.MemberKey(keyspace.JobsMember(name, ""))}}
+	if members, err := st.List(ctx, q); err != nil || len(members.Entries) > 0 {
 		return false
 	}
 	jobs, err := snapshot.ListJobs(ctx, st, runsForDrain())
