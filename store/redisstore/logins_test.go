@@ -21,7 +21,7 @@ type recorded struct {
 }
 
 func (r recorded) Write(b []byte) (int, error) {
-	_, _ = r.writes.Write([]byte(strings.ReplaceAll(string(b), "\r\n", " ") + "\n"))
+	_, _ = r.writes.Write([]byte(strings.NewReplacer("\r\n", " ", "\n", " ").Replace(string(b)) + "\n"))
 	return r.Conn.Write(b)
 }
 
@@ -47,6 +47,34 @@ func TestALoginTakesFewRoundTrips(t *testing.T) {
 	expect(3, true)
 	testenv.Check(t, m.withDedicatedClient(t.Context(), func(*master) error { return nil }))
 	expect(2, false)
+}
+
+func TestOpenPipelinesItsChecksWithRole(t *testing.T) {
+	t.Parallel()
+	opts := Options{Name: "pipelined", AcceptDataLoss: true}
+	opened(t, address(t), opts) // loads the script
+	writes := new(testenv.Output)
+	conf := &redis.Options{Addr: server(t).Addr(), Dialer: func(ctx context.Context, network, address string) (net.Conn, error) {
+		conn, err := new(net.Dialer).DialContext(ctx, network, address)
+		return recorded{conn, writes}, err
+	}}
+	s, err := target{server: conf}.open(t.Context(), opts, mustWrite)
+	testenv.Check(t, err)
+	testenv.CloseAtEnd(t, s)
+	for _, check := range []string{" info ", " head ", " check "} {
+		if !strings.Contains(writes.String(), check) {
+			t.Errorf("Open did not send %q:\n%s", check, writes)
+		}
+	}
+	for sent := range strings.Lines(writes.String()) { // a slow login may be repeated, so the number of lines varies
+		if strings.Contains(sent, " info ") != strings.Contains(sent, " head ") || strings.Contains(sent, " head ") != strings.Contains(sent, " check ") {
+			t.Errorf("a check took a round trip of its own: %s", sent)
+		}
+	}
+	s.full.raw.conn.current().prefetched.replies.Range(func(name, _ any) bool {
+		t.Errorf("the reply to %v is left for a later call", name)
+		return true
+	})
 }
 
 func TestWatchesInARowShareOneLogin(t *testing.T) {
