@@ -189,8 +189,11 @@ func (o *objects) metadataAt(ctx context.Context, object string, version regstor
 func (o *objects) write(ctx context.Context, l *coordination.Lease) (*coordination.Lease, error) {
 	written := &coordination.Lease{}
 	subject := l.Name
-	if l.ResourceVersion == "" {
+	switch {
+	case l.ResourceVersion == "":
 		subject = creating
+	case l.Name == o.store:
+		subject = committing
 	}
 	err := o.do(ctx, subject, written, func() *rest.Request {
 		if l.ResourceVersion == "" {

@@ -7,6 +7,7 @@ import (
 	"net/http"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 	"testing/synctest"
@@ -17,6 +18,7 @@ import (
 	"github.com/tenure-go/tenure/internal/concurrency/retry"
 	"github.com/tenure-go/tenure/internal/testenv"
 	"github.com/tenure-go/tenure/store"
+	"github.com/tenure-go/tenure/store/regstore"
 )
 
 // imitation answers in place of an API server.
@@ -188,6 +190,46 @@ func TestTheClientPrintsNothing(t *testing.T) {
 			if i == 0 {
 				testenv.Check(t, os.Remove(token))
 			}
+		}
+	})
+}
+
+// A member has several reads of the store's state in flight. On a busy server, one of them has nearly always just been rejected.
+func TestReadsAndWritesOfTheStateHaveSeparateDelays(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		var sent []string
+		began, reject := time.Now(), false
+		o, err := newObjects(&rest.Config{Host: "http://127.0.0.1", Transport: imitation(func(r *http.Request) *http.Response {
+			sent = append(sent, r.Method+" "+time.Since(began).String())
+			if reject {
+				return &http.Response{StatusCode: http.StatusTooManyRequests, Header: http.Header{"Retry-After": {"4"}}, Body: http.NoBody}
+			}
+			return answer(r, http.StatusOK, `{"kind": "Lease", "apiVersion": "coordination.k8s.io/v1",
+				"metadata": {"name": "tenure", "resourceVersion": "1", "annotations": {"`+valueKey+`": "nonce "}}}`)
+		})}, Options{})
+		testenv.Check(t, err)
+		_, version, err := o.Load(t.Context(), regstore.Book)
+		testenv.Check(t, err)
+
+		sent, reject = nil, true
+		for range 5 {
+			for _, call := range []func(context.Context) error{
+				func(ctx context.Context) error { _, _, err := o.Load(ctx, regstore.Book); return err },
+				func(ctx context.Context) error {
+					_, err := o.Swap(ctx, regstore.Book, version, []byte("v"))
+					return err
+				},
+			} {
+				ctx, cancel := context.WithTimeout(t.Context(), 700*time.Millisecond)
+				if err := call(ctx); !retry.Throttled(err) {
+					t.Errorf("got %v, want the server's 429", err)
+				}
+				cancel()
+			}
+		}
+		if want := []string{"GET 0s", "PUT 700ms", "GET 4.2s", "PUT 4.9s"}; !slices.Equal(sent, want) {
+			t.Errorf("sent %q, want %q", sent, want)
 		}
 	})
 }
