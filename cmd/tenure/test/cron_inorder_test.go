@@ -142,7 +142,7 @@ func TestInOrderNeedsANamedZone(t *testing.T) {
 	testenv.Check(t, os.WriteFile(w.path("zone"), []byte(zone), 0o600))
 	w.crontab("# tenure: n --in-order", "@daily true")
 	w.command("cron", "--check", "crontab").setenv("TZ="+w.path("zone")).begin().expect(cli.ExitFailed).expectSays("crontab:2: --in-order needs", "--time-zone")
-	w.command("once", "n", "--schedule", "@daily", "--in-order", "--", "true").setenv("TZ="+w.path("zone")).begin().expect(cli.ExitRunFailed).expectSays("--in-order needs")
+	w.command("once", "n", "--schedule", "@daily", "--in-order", "--", "true").setenv("TZ=" + w.path("zone")).begin().expect(cli.ExitRunFailed).expectSays("--in-order needs")
 }
 
 // blockedCron starts a replica whose job succeeds for two years ago, and then fails. It returns when the job is blocked.
