@@ -117,6 +117,7 @@ func TestBadOrders(t *testing.T) {
 		w.do("drain", "", "--yes").fails(cli.ExitUsage, "member id is empty: want 1 to 1024 bytes")
 		w.do("drain", long, "--yes").fails(cli.ExitUsage, "member id has 1025 bytes")
 		w.do("drain a --yes --reason", reason).fails(cli.ExitUsage, "--reason has 1025 bytes")
+		w.do("drain a/jobs-x7k2pq --yes").fails(cli.ExitUsage, "drain its service, a, which lets them finish")
 		w.do("undrain").fails(cli.ExitUsage, "want the id of one member")
 		w.do("undrain", "").fails(cli.ExitUsage, "member id is empty")
 		w.expectNoStore()
