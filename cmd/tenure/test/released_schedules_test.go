@@ -157,7 +157,8 @@ func (w *world) continuesOldSchedules(st store.Store) {
 	}
 	const day = 6
 	w.schedules(st, "later", "", dataDay(day).Add(time.Hour), func(job string, err error) {
-		if !strings.Contains(err.Error(), "after a failover of the store") { // the long TTL earns that advice
+		// The long TTL earns the first warning, and the test's clock the second.
+		if !strings.Contains(err.Error(), "after a failover of the store") && !strings.Contains(err.Error(), "behind the store's") {
 			w.t.Errorf("%s: %v", job, err)
 		}
 	}, tasks...)
