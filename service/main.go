@@ -15,13 +15,12 @@ import (
 // Main is the body of a program's main function. It opens the store in TENURE_STORE with one of the drivers, waiting while that store is
 // unreachable, and calls run. Then it closes the store. The store has the driver's own type, such as *pgstore.Store.
 //
-// SIGINT and SIGTERM cancel the context of run, and a second signal ends the process immediately. Main returns after a clean stop. After
-// any other error, it logs the error and exits with code 1.
+// SIGINT and SIGTERM cancel the context of run. Further signals are ignored, because wrappers such as sudo often deliver one twice. Main
+// returns after a clean stop. After any other error, it logs the error and exits with code 1.
 //
 // Tests call run directly, with a memstore. So does a program that has its own connection pool or handles signals itself.
 func Main(run func(context.Context, store.Store) error, drivers ...storeurl.Driver) {
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
-	context.AfterFunc(ctx, stop)
 	err := withStore(ctx, run, drivers)
 	failed := err != nil && !onlyStopped(ctx, err)
 	stop()
