@@ -4,9 +4,9 @@ go 1.27.0
 
 require (
 	github.com/go-logr/logr v1.4.2
-	github.com/tenure-go/tenure v0.0.0-20270108135936-2ce956655af5
-	github.com/tenure-go/tenure/promtrace v0.0.0-20270108135936-2ce956655af5
-	github.com/tenure-go/tenure/store/kubestore v0.0.0-20270108135936-2ce956655af5
+	github.com/tenure-go/tenure v0.0.0-20270108172701-1f1fe6eb3a5a
+	github.com/tenure-go/tenure/promtrace v0.0.0-20270108172701-1f1fe6eb3a5a
+	github.com/tenure-go/tenure/store/kubestore v0.0.0-20270108172701-1f1fe6eb3a5a
 	k8s.io/api v0.34.0
 	k8s.io/apimachinery v0.34.0
 	k8s.io/client-go v0.34.0
