@@ -62,6 +62,18 @@ func (b *billing) setFailing(clock string) {
 	b.fails = clock
 }
 
+func (b *billing) warned() string {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	return strings.Join(b.warnings, "\n")
+}
+
+func (b *billing) reportedBlocks() []once.Missed {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	return b.blocks
+}
+
 func (b *billing) parse(text string) once.Schedule {
 	s, err := once.Parse(text, time.UTC)
 	noError(b.t, err)
@@ -214,8 +226,8 @@ func TestInOrder(t *testing.T) {
 			_, err = once.RequestAgain(b.t.Context(), b.st, "shop/invoice", onDayOne("01:10"), true)
 			noError(b.t, err)
 			sleepUntil("03:40")
-			if b.wantWell(); len(b.blocks) != 1 || !strings.Contains(b.blocks[0].Reason, "--skip 2000-01-01T01:10:00Z") {
-				b.t.Errorf("reported blocks: %+v", b.blocks)
+			if b.wantWell(); len(b.reportedBlocks()) != 1 || !strings.Contains(b.reportedBlocks()[0].Reason, "--skip 2000-01-01T01:10:00Z") {
+				b.t.Errorf("reported blocks: %+v", b.reportedBlocks())
 			}
 		}, runs: "00:10 01:10 01:10 02:10 03:10"},
 		"failure, and a skip": {func(b *billing) {
@@ -236,8 +248,8 @@ func TestInOrder(t *testing.T) {
 			b.serve("10", "00:30")
 			sleepUntil("04:30")
 			b.serve("10", "04:40")
-			if b.wantBlocked("01:10", "more than 2", 3); len(b.blocks) != 1 {
-				b.t.Errorf("reported blocks: %+v", b.blocks)
+			if b.wantBlocked("01:10", "more than 2", 3); len(b.reportedBlocks()) != 1 {
+				b.t.Errorf("reported blocks: %+v", b.reportedBlocks())
 			}
 			b.inOrder = 4
 			b.serve("10", "04:50")
@@ -314,16 +326,16 @@ func TestInOrder(t *testing.T) {
 			b.commit(store.Put(l.Entries[0].Key, []byte(old), store.NoLease), store.Delete(keyspace.DataPrefix+keyspace.JobLedgerKey("shop/invoice")))
 			defer b.start("10")()
 			sleepUntil("00:30")
-			if j := b.job(); j.InOrder != 0 || !strings.Contains(strings.Join(b.warnings, ""), "0.11.0") {
-				b.t.Errorf("warnings %q for %+v", b.warnings, j)
+			if j := b.job(); j.InOrder != 0 || !strings.Contains(b.warned(), "0.11.0") {
+				b.t.Errorf("warnings %q for %+v", b.warned(), j)
 			}
 			b.commit(store.Delete(l.Entries[0].Key))
 			if sleepUntil("00:40"); b.job().InOrder == 0 {
 				b.t.Error("the order has not begun")
 			}
 			b.commit(store.Put(l.Entries[0].Key, []byte(old), store.NoLease))
-			if sleepUntil("00:50"); !strings.Contains(b.warnings[len(b.warnings)-1], "can run out of order") {
-				b.t.Errorf("warnings after its return: %q", b.warnings)
+			if sleepUntil("00:50"); !strings.Contains(b.warned(), "can run out of order") {
+				b.t.Errorf("warnings after its return: %q", b.warned())
 			}
 		}, runs: "00:10"},
 		"the store is emptied while the job is blocked": {play: func(b *billing) {
@@ -456,7 +468,7 @@ func TestInOrder(t *testing.T) {
 					defer b.st.Close()
 					c.play(b)
 					if !slices.Equal(b.runs, strings.Fields(c.runs)) || !slices.Equal(b.missed, strings.Fields(c.missed)) {
-						t.Errorf("runs %v, missed %v; want [%s], [%s]\n%s", b.runs, b.missed, c.runs, c.missed, strings.Join(b.warnings, "\n"))
+						t.Errorf("runs %v, missed %v; want [%s], [%s]\n%s", b.runs, b.missed, c.runs, c.missed, b.warned())
 					}
 					if got := strings.Join(b.periods, " "); got != cmp.Or(c.periods, got) {
 						t.Errorf("periods %s, want %s", got, c.periods)
