@@ -142,7 +142,7 @@ func (c *call) carryOver(ctx context.Context, p *spec, now time.Time) error {
 	p.Missed = k.missedBefore(c.schedule, switched, now)
 
 	// The latest time may be too recent to be listed as missed. It is lost, unless the new schedule has a time coming up in its place.
-	at, _, _ := schedule.Latest(old, now) // zero if there is none
+	at, _, _ := schedule.Latest(old, now) // at is zero if the schedule has no earlier time
 	if at.After(k.spec.Since) && at.Before(switched) && !k.hasRunFrom(at, now) && !isClosest(old, at, c.schedule.Next(now)) {
 		p.Missed = append(p.Missed, at.UTC())
 	}

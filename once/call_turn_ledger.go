@@ -144,7 +144,8 @@ func (t *turn) previousTime(js jobState) time.Time {
 	if s == nil {
 		return time.Time{}
 	}
-	previous, _, _ := schedule.Latest(s, t.at.Add(-time.Nanosecond).In(t.opts.Clock().Location())) // zero if there is none
+	// The result is zero if the schedule has no earlier time.
+	previous, _, _ := schedule.Latest(s, t.at.Add(-time.Nanosecond).In(t.opts.Clock().Location()))
 	replaces := stored.Format != 0 && !t.byHand && !stored.agrees(s, t.opts.Clock())
 	if !replaces && (stored.Was.Text == "" || !previous.Before(stored.Since)) {
 		return previous.UTC()

@@ -139,7 +139,7 @@ func (c *call) syncLedger(ctx context.Context) (*jobKeys, error) {
 // runs: the old one if it has begun, because the hosts may disagree (see call_turn_period.go), and otherwise the new one.
 func (c *call) startOfEra(l *ledger) time.Time {
 	own, old := c.planned.at, l.lastEra().schedule
-	at, _, _ := schedule.Latest(old, own) // zero if there is none
+	at, _, _ := schedule.Latest(old, own) // at is zero if the schedule has no earlier time
 	switch moved := at.After(l.Start) && isClosest(old, at, own) && isClosest(c.schedule, own, at); {
 	case moved && at.After(l.Begun):
 		return at.Add(-time.Millisecond)

@@ -64,7 +64,8 @@ func TestAYearInOrderRunsEachTimeOnce(t *testing.T) {
 		t.Parallel()
 		synctest.Test(t, func(t *testing.T) {
 			y := &ledgerYear{t: t, random: rand.New(rand.NewPCG(seed, 2)), allowed: map[time.Time]bool{}, started: map[time.Time]bool{}}
-			if y.st = memstore.New(); seed%2 == 0 {
+			y.st = memstore.New()
+			if seed%2 == 0 {
 				full := y.st.(*memstore.Store)
 				y.open = func() store.Store { return full.Open() }
 			} else {

@@ -65,9 +65,10 @@ func (g *reconciler) keepLedgers(ctx context.Context, s *scan, lost bool) (chang
 		switch {
 		case l == nil && theirs != nil && hostsWith(s.peers, holder.job) == nil:
 			busy, err := g.moveLedger(ctx, s, holder, job)
-			if waits = waits || busy; err != nil {
+			if err != nil {
 				return nil, false, err
 			}
+			waits = waits || busy
 		case l == nil && theirs != nil, s.tasks[job].InOrder == 0:
 		case g.allObey(s, job, l != nil) || l != nil:
 			key, value := ledgerKey(job), keyspace.Encode(g.updated(s, job, l))

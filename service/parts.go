@@ -127,8 +127,8 @@ func (s *Service) newScheduler(member tenure.Options, only bool) (*once.Schedule
 	return scheduler, state, scheduler.Set(s.jobs.tasks)
 }
 
-// prepare builds the parts, and points the HTTP pages at their members. The result member is nil if only jobs run, and scheduler is nil if
-// there are none.
+// prepare builds the parts, and points the HTTP pages at their members. It returns a nil member if the service runs only jobs, and a nil
+// scheduler if the service has no jobs.
 func (s *Service) prepare(leads bool) (member *tenure.Options, scheduler *once.Scheduler, err error) {
 	if metrics, ok := s.opts.Metrics.(servedMetrics); ok {
 		var elections []string

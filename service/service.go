@@ -150,8 +150,8 @@ func (s *Service) Member() *tenure.Member { return s.state.Joined() }
 // Run starts the servers, joins, and calls work in each term, as [tenure.Member.Lead] does. Then it
 // closes the member, and shuts the servers down. Call it once.
 //
-// Run also runs what was added with [Service.Schedule] and [Service.Shard]. In that case work may be nil, and there is no election. If one
-// part ends, all do. They are told to stop at the same time, so a slow job delays no hand-over. The servers stop last.
+// Run also runs what was added with [Service.Schedule] and [Service.Shard]. In that case work may be nil, and there is no election. When one
+// part ends, Run stops all the others at once, so a slow job does not delay the hand-over. Run stops the servers last.
 //
 // Cancel ctx to stop the replica. Run then returns nil, whether the replica was joining, waiting or leading, and even if work returns its
 // context's error or cause. Any other error from work is returned. If work returns by itself, Run returns too, with the result of work.

@@ -22,7 +22,7 @@ func publicVersion(ctx context.Context, endpoint string, conf Config) string {
 }
 
 // Now returns the time on one of the servers; see [store.Now]. The gRPC API does not tell the time, so Now takes it from the response to an
-// HTTP request. That is unsupported for a store that was made by [New].
+// HTTP request. A store that was made by [New] does not support Now.
 func (s *Store) Now(ctx context.Context) (time.Time, error) {
 	conf := s.servers.conf
 	if conf.Endpoints == nil {

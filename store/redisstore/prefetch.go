@@ -36,7 +36,7 @@ func (f *prefetched) queue(ctx context.Context, p redis.Pipeliner) {
 	}
 }
 
-// take removes and returns the reply to the named question, or nil if there is none.
+// take removes and returns the reply to the named question. It returns nil if no such reply is stored.
 func (f *prefetched) take(name string) *redis.Cmd {
 	value, _ := f.replies.LoadAndDelete(name)
 	cmd, _ := value.(*redis.Cmd)

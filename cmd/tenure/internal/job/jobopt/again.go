@@ -1,16 +1,12 @@
 package jobopt
 
 import (
-	"context"
-	"errors"
 	"fmt"
 	"slices"
 	"strings"
 	"time"
 
-	"github.com/tenure-go/tenure"
 	"github.com/tenure-go/tenure/once"
-	"github.com/tenure-go/tenure/store"
 )
 
 // Again resolves the value of --again, a date or time typed by the user, to one of the job's past scheduled times.
@@ -28,15 +24,7 @@ type Again struct {
 // unnamedZone is the value of once.Job.Zone if the host could not determine its time zone's name.
 const unnamedZone = "unnamed"
 
-// Time returns the scheduled time of the named job that a.Text refers to.
-func (a Again) Time(ctx context.Context, st store.Store, name string) (time.Time, error) {
-	job, err := once.ReadJob(ctx, st, name)
-	if err != nil && !errors.Is(err, once.ErrNoJob) && !errors.Is(err, tenure.ErrCorrupt) {
-		return time.Time{}, err
-	}
-	return a.timeOf(job)
-}
-
+// timeOf returns the job's scheduled time that a.Text refers to.
 func (a Again) timeOf(job once.Job) (time.Time, error) {
 	a = a.withScheduleOf(job)
 	text, zone := once.Describe(a.Schedule)
@@ -108,8 +96,8 @@ func hasLastRun(s once.Schedule, job once.Job) bool {
 	return true
 }
 
-// Past is like Again.Time, but doesn't read the store. It accepts the times in the slice known even if they are not on the schedule,
-// because the schedule may have changed.
+// Past returns the time that a.Text refers to, without reading the store. It accepts the times in known even if they are not on the
+// schedule, because the schedule may have changed.
 func (a Again) Past(known []time.Time, now time.Time) (time.Time, error) {
 	typed, err := ParseTime(a.Text)
 	if err != nil {

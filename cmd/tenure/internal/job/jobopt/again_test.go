@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/tenure-go/tenure/once"
+	"github.com/tenure-go/tenure/store"
 	"github.com/tenure-go/tenure/store/memstore"
 )
 
@@ -53,7 +54,7 @@ func TestAgainReadsALocalTimeInTheZoneOfTheJob(t *testing.T) {
 				if _, err := once.Do(t.Context(), st, "job", recorded, func(context.Context, once.Run) error { return nil }, once.Options{}); err != nil {
 					t.Fatal(err)
 				}
-				at, err := c.flag.Time(t.Context(), st, "job")
+				at, err := resolveOne(t, st, c.flag)
 				got := at.UTC().Format(time.RFC3339)
 				if err != nil {
 					got = err.Error()
@@ -103,7 +104,7 @@ func TestAgainWithADateAfterAChangeOfSchedule(t *testing.T) {
 						t.Fatal(err)
 					}
 				}
-				at, err := Again{Text: c.again, Zone: time.UTC}.Time(t.Context(), st, "job")
+				at, err := resolveOne(t, st, Again{Text: c.again, Zone: time.UTC})
 				got := at.UTC().Format(time.RFC3339)
 				if err != nil {
 					got = err.Error()
@@ -124,4 +125,14 @@ func TestAgainFindsAnOutstandingTimeOfAnEarlierSchedule(t *testing.T) {
 			t.Errorf("%s: got %v, %v; want %v", text, at, err, owed)
 		}
 	}
+}
+
+// resolveOne returns the time that a.Text refers to for the job named "job".
+func resolveOne(t *testing.T, st store.Store, a Again) (time.Time, error) {
+	t.Helper()
+	times, err := a.Times(t.Context(), st, "job", []string{a.Text})
+	if err != nil {
+		return time.Time{}, err
+	}
+	return times[0], nil
 }

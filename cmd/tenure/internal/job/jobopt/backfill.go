@@ -23,7 +23,7 @@ func (a Again) Times(ctx context.Context, st store.Store, name string, texts []s
 	times := make([]time.Time, len(texts))
 	for i, text := range texts {
 		a.Text = text
-		times[i], err = a.Time(ctx, st, name)
+		times[i], err = a.timeOf(job)
 		if err != nil {
 			return nil, err
 		}
