@@ -5,7 +5,7 @@ go 1.27.0
 require (
 	github.com/prometheus/client_golang v1.22.0
 	github.com/prometheus/common v0.62.0
-	github.com/tenure-go/tenure v0.0.0-20270108172701-1f1fe6eb3a5a
+	github.com/tenure-go/tenure v0.0.0-20270108183051-ae5de8aaf5ee
 )
 
 require (

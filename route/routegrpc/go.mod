@@ -4,7 +4,7 @@ go 1.27.0
 
 // The oldest version of gRPC that has grpc.NewClient, so that nobody is forced to a newer one.
 require (
-	github.com/tenure-go/tenure v0.0.0-20270108172701-1f1fe6eb3a5a
+	github.com/tenure-go/tenure v0.0.0-20270108183051-ae5de8aaf5ee
 	google.golang.org/grpc v1.63.2
 	google.golang.org/protobuf v1.33.0
 )
