@@ -75,5 +75,13 @@ func askLogicalRole(ctx context.Context, conn *pgconn.PgConn, schema string) log
 	return noLogicalRole
 }
 
-// Literal quotes text as an SQL string literal.
-func Literal(text string) string { return "'" + strings.ReplaceAll(text, "'", "''") + "'" }
+// Literal quotes text as an SQL string literal. In an ordinary literal, the meaning of a backslash depends on standard_conforming_strings,
+// so text with a backslash gets an escape string. Its backslashes are written in octal, because some client encodings would take the first
+// of two for the end of a character.
+func Literal(text string) string {
+	quoted := "'" + strings.ReplaceAll(text, "'", "''") + "'"
+	if strings.Contains(text, `\`) {
+		return "E" + strings.ReplaceAll(quoted, `\`, `\134`)
+	}
+	return quoted
+}
