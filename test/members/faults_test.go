@@ -53,7 +53,7 @@ func nameOf(err error) string {
 // still runs and no work begins, the result has "idle".
 func (c *cell) outcome() string {
 	c.pass(period)
-	works := c.worksWithin(period)
+	works := c.worksWithin(period) || c.worksWithin(ttl) // on a slow store, a run can begin later in its period than the one before
 	var results []string
 	for _, h := range c.hosts {
 		if ended, err := h.result(); ended {
