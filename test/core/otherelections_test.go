@@ -42,24 +42,31 @@ func (o *neighbours) change() {
 	synctest.Wait()
 }
 
+// campaignInOrder holds back the watches during a campaign. An event that overtakes the commit's reply can cost a read.
+func (n *node) campaignInOrder(election string) *tenure.Leadership {
+	defer synctest.Wait()
+	defer n.st.Inject(faultstore.Fault{Kind: faultstore.Stall})()
+	defer synctest.Wait()
+	return n.campaign(election)
+}
+
 func TestTheCostOfAMemberDoesNotGrowWithOtherElections(t *testing.T) {
 	t.Parallel()
 	for name, work := range map[string]func(*node, *neighbours){
 		"a short term": func(n *node, others *neighbours) {
-			l := n.campaign("job")
+			l := n.campaignInOrder("job")
 			others.change()
 			n.w.must(l.Resign(n.w.t.Context()))
 		},
 		"terms with unrelated names": func(n *node, others *neighbours) {
 			for _, name := range []string{"backup", "mail", "other-things", "report"} {
-				n.campaign(name)
+				n.campaignInOrder(name)
 				others.change()
 			}
 		},
 		"heartbeats with 150 elections": func(n *node, others *neighbours) {
 			for i := range 150 {
-				n.campaign(fmt.Sprintf("own-%d", i))
-				synctest.Wait()
+				n.campaignInOrder(fmt.Sprintf("own-%d", i))
 			}
 			n.w.pass(2 * round)
 			others.change()
@@ -85,7 +92,7 @@ func TestTheCostOfAMemberDoesNotGrowWithOtherElections(t *testing.T) {
 					n := &node{w: w, st: faultstore.New(metered{w.st.Open(), m}), told: &told{}}
 					t.Cleanup(func() { w.must(n.st.Close()) })
 					w.must(n.join(tenure.Options{ID: "a"}))
-					synctest.Wait() // the first heartbeat
+					synctest.Wait()
 					work(n, o)
 					synctest.Wait()
 					costs[others] = m.take()
@@ -109,11 +116,7 @@ func TestWatchesBeginWithoutARead(t *testing.T) {
 		w.must(n.join(tenure.Options{ID: "a"}))
 		synctest.Wait()
 		m.take()
-		resume := n.st.Inject(faultstore.Fault{Kind: faultstore.Stall}) // an event that overtakes the commit's reply can cost a read
-		l := n.campaign("x")
-		synctest.Wait()
-		resume()
-		synctest.Wait()
+		l := n.campaignInOrder("x")
 		if got := m.take().requests; got != 4 {
 			t.Errorf("%d requests; want a read, a commit and two watches", got)
 		}
