@@ -98,11 +98,11 @@ func (r *registers) readStamp(ctx context.Context, c *conn) (created time.Time, 
 }
 
 // tryStamp reads the first stamp, and tests whether a write can check it. A proxy such as Vitess may refuse that, and versions then get no
-// stamp. The test statement changes no rows.
+// stamp. The test statement changes no rows. It is an UPDATE, because Vitess accepts the check in a DELETE, but in no other write.
 func (r *registers) tryStamp(ctx context.Context, c *conn) error {
 	_, err := r.readStamp(ctx, c)
 	if err == nil {
-		_, err = c.ExecContext(ctx, "DELETE FROM "+r.table+r.noRow(c)+r.notReplaced(c, r.stampFor(regstore.Book)))
+		_, err = c.ExecContext(ctx, "UPDATE "+r.table+" SET version = ''"+r.noRow(c)+r.notReplaced(c, r.stampFor(regstore.Book)))
 	}
 	if err == nil || broken(err) || rolledBack(err) || notPrimary(err) {
 		return err

@@ -3,7 +3,9 @@
 package mysqlstore
 
 import (
+	"crypto/rand"
 	"errors"
+	"strings"
 	"testing"
 	"time"
 
@@ -12,6 +14,7 @@ import (
 	"github.com/tenure-go/tenure/internal/storectx/handlestate"
 	"github.com/tenure-go/tenure/internal/testenv"
 	"github.com/tenure-go/tenure/internal/testenv/mysqltest"
+	"github.com/tenure-go/tenure/internal/testenv/storeenv"
 	"github.com/tenure-go/tenure/store"
 	"github.com/tenure-go/tenure/store/regstore"
 )
@@ -87,4 +90,17 @@ func TestOnlyStampsOfOneNodeAreCompared(t *testing.T) {
 			t.Errorf("table %q, version %q: want %v", c.table, v, c.want)
 		}
 	}
+}
+
+// Vitess can read information_schema within a DELETE, but not within an INSERT or an UPDATE.
+func TestWritesWorkBehindVitess(t *testing.T) {
+	t.Parallel()
+	proxy := storeenv.BalanceMySQL(t, func(_ int, statement string) string {
+		if strings.HasPrefix(statement, "SELECT") || strings.HasPrefix(statement, "DELETE") {
+			return statement
+		}
+		return strings.ReplaceAll(statement, "information_schema.", "")
+	}, server(t))
+	url := proxy.URL + "?name=" + rand.Text()
+	testenv.Check(t, errors.Join(put(t.Context(), opened(t, url), "new"), put(t.Context(), opened(t, url), "used before")))
 }
