@@ -4,7 +4,7 @@ go 1.27.0
 
 require (
 	github.com/hashicorp/consul/api v1.31.2
-	github.com/tenure-go/tenure v0.0.0-20270108183051-ae5de8aaf5ee
+	github.com/tenure-go/tenure v0.0.0-20270108211036-96ff69862bab
 )
 
 require (
