@@ -44,10 +44,12 @@ func (o *neighbours) change() {
 
 // campaignInOrder holds back the watches during a campaign. An event that overtakes the commit's reply can cost a read.
 func (n *node) campaignInOrder(election string) *tenure.Leadership {
-	defer synctest.Wait()
-	defer n.st.Inject(faultstore.Fault{Kind: faultstore.Stall})()
-	defer synctest.Wait()
-	return n.campaign(election)
+	resume := n.st.Inject(faultstore.Fault{Kind: faultstore.Stall})
+	l := n.campaign(election)
+	synctest.Wait()
+	resume()
+	synctest.Wait()
+	return l
 }
 
 func TestTheCostOfAMemberDoesNotGrowWithOtherElections(t *testing.T) {
@@ -92,7 +94,7 @@ func TestTheCostOfAMemberDoesNotGrowWithOtherElections(t *testing.T) {
 					n := &node{w: w, st: faultstore.New(metered{w.st.Open(), m}), told: &told{}}
 					t.Cleanup(func() { w.must(n.st.Close()) })
 					w.must(n.join(tenure.Options{ID: "a"}))
-					synctest.Wait()
+					synctest.Wait() // the first heartbeat
 					work(n, o)
 					synctest.Wait()
 					costs[others] = m.take()
