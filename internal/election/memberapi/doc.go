@@ -29,6 +29,7 @@
 //	warn.trialKey            "verify"; "bench"         pgstore, when it opens    new tables may stop a logical subscription
 //	termctx.key              route; managerlead        route.TermOf              it returns false
 //	memberapi.joinKey        the command; once         tenure.Join               nothing: there is no wrapper in between
+//	memberapi.lookKey        once                      the member, to campaign   the same
 //	memberapi.runInfoKey     once, for a run           the agent; the executor   the same
 //	memberapi.requestKey     once; shard; the command  the member, for a term    the same
 //	memberapi.stuckKey       the agent                 shard.Run                 the same

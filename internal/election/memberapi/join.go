@@ -6,6 +6,7 @@ import (
 	"sync"
 
 	"github.com/tenure-go/tenure/internal/format/keyspace"
+	"github.com/tenure-go/tenure/store"
 )
 
 // Join holds the private settings of tenure.Join. They are passed in a context, because About applies to every member in a process.
@@ -19,6 +20,11 @@ type Join struct {
 	Relay func(f func())
 	// Guarded means that the work runs in child processes, whose guard times their stop and reports those that don't stop.
 	Guarded bool
+	// Ahead is read in the same round trip as the first grant. A campaign that follows within a heartbeat interval needs no read of its own
+	// if Ahead covers protocol.LookQuery.
+	Ahead store.Query
+	// GotAhead, if not nil, gets that read before Join returns. It is not called if the read has failed, or if joining has outdated it.
+	GotAhead func(Read)
 }
 
 type joinKey struct{}

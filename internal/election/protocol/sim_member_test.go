@@ -7,6 +7,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/tenure-go/tenure/internal/election/memberapi"
 	"github.com/tenure-go/tenure/internal/election/protocol"
 	"github.com/tenure-go/tenure/internal/format/keyspace"
 	"github.com/tenure-go/tenure/store"
@@ -39,6 +40,7 @@ type member struct {
 	lines    []line                    // by election
 	noLines  bool                      // the watches of the lines are stalled
 	shown    map[string]store.Revision // the candidates that looks have shown, for a mutation
+	emptyAt  []store.Revision          // by election: the last revision at which a read ahead has found it empty
 	gone     []store.Revision          // by election: the last revision at which the session has read that the seat is not its own
 
 	terms    []term // by election
@@ -136,15 +138,21 @@ func (m *member) join() {
 	m.handle = handle{}
 	m.lease = w.grant(m.host.ttl)
 	m.session = keyspace.SessionID(m.lease)
+	var firstRound time.Duration
+	if w.readsAhead {
+		firstRound = m.host.ttl / 3
+	}
 	m.s = protocol.NewSession(protocol.Config{
 		Member: m.name, Session: m.session, Lease: m.lease, TTL: m.host.ttl, Granted: m.instant(),
 		Drift: simDrift, Margin: w.margin, Round: m.host.ttl / 3, Grace: m.host.ttl / 50, Near: w.near, Watches: w.watches, Longest: simLongest,
-		VisibleEarly: w.failover && !w.visibleLate && !w.mutation.unconfirmed,
+		VisibleEarly: w.failover && !w.visibleLate && !w.mutation.unconfirmed, FirstRound: firstRound,
 	})
 	m.deadline = m.s.Deadline()
 	m.watch, m.noLines = newWatch(keyspace.TermsOf(m.session)), false
 	m.orders, m.seats = watch{}, nil
 	m.lines = make([]line, len(w.elections))
+	m.emptyAt = make([]store.Revision, len(w.elections))
+	m.readAhead()
 	m.shown = map[string]store.Revision{}
 	m.gone = make([]store.Revision, len(w.elections))
 	w.tale.logf("%s joins with lease %d", m.name, m.lease)
@@ -665,7 +673,24 @@ func (m *member) campaign(i int) {
 	m.wants[i] = true
 	m.attempts[i] = attempt{try: m.attempts[i].try, open: true}
 	m.w.tale.wants(m, i)
-	m.step(m.wish(i))
+	ev := m.wish(i)
+	ev.EmptyAt = m.emptyAt[i]
+	m.step(ev)
+	m.readAhead()
+}
+
+// readAhead notes which elections are empty now. The member's next campaign in each begins with that result, however late it comes.
+func (m *member) readAhead() {
+	if !m.w.readsAhead {
+		return
+	}
+	for i, name := range m.w.elections {
+		q := protocol.LookQuery(name)
+		read := memberapi.Read{Query: q, Listing: m.server().list(q)}
+		if at := read.EmptyAt(name, m.name); at != 0 {
+			m.emptyAt[i] = at
+		}
+	}
 }
 
 func (m *member) wish(i int) protocol.Campaign {

@@ -26,6 +26,7 @@ type setting struct {
 	failover    bool // the store fails over
 	visibleLate bool // it shows no commit early, and its old primary is stopped
 	overlaps    bool // the store is busy, so the read of every other round does not wait for its renewal
+	readsAhead  bool // members begin campaigns with reads of any age, and send their first heartbeat a round after the grant
 	moving      bool // elections move to another store, and groups take their names
 	members     int
 	elections   int
