@@ -1,12 +1,14 @@
 package tenure
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"slices"
 	"time"
 
 	"github.com/tenure-go/tenure/internal/election/late"
+	"github.com/tenure-go/tenure/internal/election/memberapi"
 	"github.com/tenure-go/tenure/internal/election/protocol"
 	"github.com/tenure-go/tenure/internal/election/warn"
 	"github.com/tenure-go/tenure/internal/format/keyspace"
@@ -223,8 +225,20 @@ func (m *Member) addCandidacy(ctx context.Context, c *candidacy) (*candidacy, er
 	delete(m.leftUnhealthy, c.election)
 	m.candidates[c.election] = c
 	m.startChecks(c)
-	m.post(m.campaignEvent(c))
+	ev := m.campaignEvent(c)
+	ev.EmptyAt = m.readAhead(ctx).EmptyAt(c.election, m.opts.ID)
+	m.post(ev)
 	return c, nil
+}
+
+// readAhead returns a recent read with which a campaign may begin, or nil. Each read is returned only once. Member.mu is held.
+func (m *Member) readAhead(ctx context.Context) *memberapi.Read {
+	read := m.ahead
+	m.ahead = nil
+	if time.Since(m.joined) > m.opts.round(m.opts.TTL) {
+		read = nil
+	}
+	return cmp.Or(memberapi.TakeLook(ctx), read)
 }
 
 // startChecks starts the goroutines that poll a candidacy's health check and policy. They run until it ends. Member.mu is held.

@@ -10,6 +10,7 @@ import (
 
 	"github.com/tenure-go/tenure/internal/election/peer"
 	"github.com/tenure-go/tenure/internal/testenv"
+	"github.com/tenure-go/tenure/store"
 	"github.com/tenure-go/tenure/store/memstore"
 )
 
@@ -31,7 +32,7 @@ func TestAThawedMemberClaimsNothingThatOthersMayHaveTaken(t *testing.T) {
 			testenv.Check(t, err)
 			m := newMember(st, opts)
 			m.peers = c.peers // a socket would stop virtual time
-			s, err := m.openSession(t.Context())
+			s, err := m.openSession(t.Context(), store.Query{})
 			testenv.Check(t, err)
 			m.sessionStarted(s)
 			term := newLeadership(s, &candidacy{election: "x", ctx: t.Context()}, 1, s.core.Deadline())

@@ -16,7 +16,8 @@ type Trace struct {
 	SessionLost func(SessionInfo, error)
 	// Round is called after each heartbeat, whether it succeeded or failed. A heartbeat renews the session, and then reads the leader
 	// records to confirm the member's terms. If a busy store asks for a short wait, the next heartbeat takes over the step that is left.
-	// Such a heartbeat does not count as failed. The member calls Round for it only if it has renewed the session.
+	// Such a heartbeat does not count as failed. The member calls Round for it only if it has renewed the session. A new session's first call
+	// may describe the requests that opened it.
 	Round func(RoundInfo)
 	// Elected is called when a term begins.
 	Elected func(TermInfo)

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/tenure-go/tenure"
+	"github.com/tenure-go/tenure/internal/storectx/flight"
 	"github.com/tenure-go/tenure/internal/testenv"
 	"github.com/tenure-go/tenure/store"
 	"github.com/tenure-go/tenure/store/internal/revisions"
@@ -97,5 +98,39 @@ func TestTriesAloneOutlastAFailoverBesideALongerTTL(t *testing.T) {
 		}
 		time.Sleep(time.Minute) // virtual
 		testenv.Check(t, try(next, "web", tenure.DefaultTTL))
+	})
+}
+
+// remote are registers whose requests take 100 ms each.
+type remote struct{ *regstore.Memory }
+
+func (d remote) Load(ctx context.Context, name string) ([]byte, regstore.Version, error) {
+	time.Sleep(time.Second / 10) // virtual
+	return d.Memory.Load(ctx, name)
+}
+
+func (d remote) Swap(ctx context.Context, name string, old regstore.Version, value []byte) (regstore.Version, error) {
+	time.Sleep(time.Second / 10) // virtual
+	return d.Memory.Swap(ctx, name, old, value)
+}
+
+func TestAReadWithAGrantNeedsNoRequest(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		st := open(remote{regstore.NewMemory()})
+		defer func() { _ = st.Close() }()
+		put, err := st.Commit(t.Context(), store.Tx{Then: []store.Op{store.Put("key", nil, store.NoLease)}})
+		testenv.Check(t, err)
+		var granted time.Time
+		testenv.Check(t, flight.Do(t.Context(), func(ctx context.Context) error {
+			_, err := st.Grant(ctx, time.Minute)
+			granted = time.Now()
+			return err
+		}, func(ctx context.Context) {
+			l, err := st.List(ctx, store.Keys("key"))
+			if e := l.Entry("key"); err != nil || e == nil || e.Modified != put.Revision || !time.Now().Equal(granted) {
+				t.Errorf("got %v and %v, %v after the grant", l, err, time.Since(granted))
+			}
+		}))
 	})
 }

@@ -5,10 +5,15 @@ import (
 	"slices"
 
 	"github.com/tenure-go/tenure/internal/concurrency/retry"
+	"github.com/tenure-go/tenure/internal/storectx/flight"
 )
 
 // read returns the store's current state, like Store.load, but concurrent calls share one request.
 func (s *Store) read(ctx context.Context) (cached, error) {
+	if flight.Board(ctx, s, nil) { // a grant has just swapped the state, which shows it as well as a read
+		now, _ := s.latest()
+		return now, nil
+	}
 	c := &call{ctx: ctx}
 	if err := s.reads.do(c); err != nil {
 		return cached{}, err

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/tenure-go/tenure"
+	"github.com/tenure-go/tenure/internal/concurrency/retry"
 	"github.com/tenure-go/tenure/internal/storectx/renewal"
 	"github.com/tenure-go/tenure/store"
 )
@@ -22,7 +23,7 @@ type confirming struct {
 
 func (c *confirming) List(ctx context.Context, q store.Query) (store.Listing, error) {
 	defer c.reads.Add(1)
-	defer time.Sleep(c.latency) // virtual time
+	defer retry.Sleep(ctx, c.latency) // virtual time
 	return c.Store.List(ctx, q)
 }
 

@@ -126,7 +126,7 @@ func TestRenewalsAndHealthChecksFollowTheHeartbeat(t *testing.T) {
 				}})
 				w.must(err)
 				w.pass(longTTL - time.Second)
-				equal(t, "renewals and checks", []int{a.st.Calls().Renew, int(checks.Load())}, []int{want, want})
+				equal(t, "renewals and checks", []int{a.st.Calls().Grant + a.st.Calls().Renew, int(checks.Load())}, []int{want, want})
 			})
 		})
 	}

@@ -91,11 +91,12 @@ func TestOnlyAnAnsweredRenewalCountsWhileAMemberJoins(t *testing.T) {
 func TestAnAttemptToJoinTakesAtMostTwoTTLs(t *testing.T) {
 	bubble(t, func(t *testing.T, w *world) {
 		a, began := w.prepare(), time.Now()
-		a.delayCalls(faultstore.OpAll&^faultstore.OpRevoke, ttl-time.Second)
+		a.delayCalls(faultstore.OpGrant, ttl-time.Second)
+		a.delayCalls(faultstore.OpCommit|faultstore.OpRenew, time.Hour)
 		if err := a.join(tenure.Options{ID: "a"}); !errors.Is(err, context.DeadlineExceeded) {
 			t.Errorf("got %v, want a timeout", err)
 		}
-		w.about("the failure", time.Since(began), 2*ttl, 0)
+		w.about("the failure", time.Since(began), 2*ttl-time.Second, time.Second)
 	})
 }
 
