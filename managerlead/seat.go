@@ -15,6 +15,7 @@ import (
 
 	"github.com/tenure-go/tenure"
 	"github.com/tenure-go/tenure/internal/concurrency/retry"
+	"github.com/tenure-go/tenure/internal/election/memberapi"
 	"github.com/tenure-go/tenure/store"
 	"github.com/tenure-go/tenure/store/kubestore"
 )
@@ -101,7 +102,7 @@ func (s *seat) join(ctx context.Context) (err error) {
 		s.st = st
 	}
 	if s.m == nil {
-		s.m, err = tenure.Join(ctx, s.st, s.member)
+		s.m, err = tenure.Join(memberapi.ForElection(ctx, s.election), s.st, s.member)
 	}
 	return err
 }

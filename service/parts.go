@@ -167,7 +167,11 @@ func (s *Service) prepare(leads bool) (member *tenure.Options, scheduler *once.S
 
 // runMember runs the leader's work and the shards, from Join to Close. work may be nil.
 func (s *Service) runMember(p *parts, opts tenure.Options, work func(context.Context, tenure.Term) error) {
-	m, err := s.join(p.ctx, opts)
+	joining := p.ctx
+	if work != nil {
+		joining = memberapi.ForElection(p.ctx, s.election)
+	}
+	m, err := s.join(joining, opts)
 	if err != nil {
 		if !stopped(p.ctx, err) {
 			p.end(err)
