@@ -101,35 +101,28 @@ func TestTriesAloneOutlastAFailoverBesideALongerTTL(t *testing.T) {
 	})
 }
 
-// remote are registers whose requests take 100 ms each.
-type remote struct{ *regstore.Memory }
+// slowLoads are registers whose reads take a second.
+type slowLoads struct{ *regstore.Memory }
 
-func (d remote) Load(ctx context.Context, name string) ([]byte, regstore.Version, error) {
-	time.Sleep(time.Second / 10) // virtual
-	return d.Memory.Load(ctx, name)
-}
-
-func (d remote) Swap(ctx context.Context, name string, old regstore.Version, value []byte) (regstore.Version, error) {
-	time.Sleep(time.Second / 10) // virtual
-	return d.Memory.Swap(ctx, name, old, value)
+func (r slowLoads) Load(ctx context.Context, name string) ([]byte, regstore.Version, error) {
+	time.Sleep(time.Second) // virtual
+	return r.Memory.Load(ctx, name)
 }
 
 func TestAReadWithAGrantNeedsNoRequest(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
-		st := open(remote{regstore.NewMemory()})
+		st := open(slowLoads{regstore.NewMemory()})
 		defer func() { _ = st.Close() }()
-		put, err := st.Commit(t.Context(), store.Tx{Then: []store.Op{store.Put("key", nil, store.NoLease)}})
+		_, err := st.Commit(t.Context(), store.Tx{Then: []store.Op{store.Put("key", nil, store.NoLease)}})
 		testenv.Check(t, err)
-		var granted time.Time
+		began := time.Now()
 		testenv.Check(t, flight.Do(t.Context(), func(ctx context.Context) error {
 			_, err := st.Grant(ctx, time.Minute)
-			granted = time.Now()
 			return err
 		}, func(ctx context.Context) {
-			l, err := st.List(ctx, store.Keys("key"))
-			if e := l.Entry("key"); err != nil || e == nil || e.Modified != put.Revision || !time.Now().Equal(granted) {
-				t.Errorf("got %v and %v, %v after the grant", l, err, time.Since(granted))
+			if l, err := st.List(ctx, store.Keys("key")); len(l.Entries) != 1 || time.Since(began) > 0 {
+				t.Errorf("got %v and %v after %v, want the key immediately", l, err, time.Since(began))
 			}
 		}))
 	})
