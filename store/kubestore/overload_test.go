@@ -162,3 +162,20 @@ func TestFlowSchemaOfTheManualCoversAllRequests(t *testing.T) {
 		t.Errorf("%d requests of a member ran at another priority level", n)
 	}
 }
+
+func TestRejectedChecksOfRightsDoNotDelayAMember(t *testing.T) {
+	t.Parallel()
+	conf := over(config(t, kubetest.Member), func(r *http.Request) *http.Response {
+		if !strings.Contains(r.URL.String(), "lease-check") {
+			return nil
+		}
+		rejected := answer(r, http.StatusTooManyRequests, "")
+		rejected.Header.Set("Retry-After", "60")
+		return rejected
+	})
+	s, err := Open(t.Context(), conf, Options{Namespace: namespace(t, allVerbs)})
+	testenv.Check(t, err)
+	testenv.CloseAtEnd(t, s)
+	_, err = join(t, s, "a").Campaign(t.Context(), "n", tenure.CampaignOptions{})
+	testenv.Check(t, err)
+}

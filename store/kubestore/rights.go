@@ -57,6 +57,9 @@ const sideCheckTimeout = 2 * time.Second
 // one of them. After one success it does nothing. Its requests run concurrently, and name a Lease that does not exist. So they change
 // nothing, and also detect a role that is limited by resourceNames. If delete gets no answer, the check passes, and continues in the
 // background.
+//
+// A check that is rejected with 429 passes too. Waiting for all of them would delay the start by several times the server's Retry-After,
+// and a real request reports a missing right in any case.
 func (o *objects) checkRights(ctx context.Context) error {
 	if o.allowed.Load() {
 		return nil
@@ -71,7 +74,7 @@ func (o *objects) checkRights(ctx context.Context) error {
 	answers := make([]error, len(verbs))
 	var all sync.WaitGroup
 	for i, request := range requests {
-		all.Go(func() { answers[i] = o.do(ctx, name, nil, request) })
+		all.Go(func() { answers[i] = o.do(ctx, checking+verbs[i], nil, request) })
 	}
 	limit := sideCheckTimeout
 	if deadline, ok := ctx.Deadline(); ok { // leave time for the caller's own requests
@@ -91,6 +94,7 @@ func (o *objects) checkRights(ctx context.Context) error {
 		case roleRefuses(err):
 			missing, refusal = append(missing, verbs[i]), cmp.Or(refusal, err)
 		case err == nil, objectMissing(err), apierrors.IsConflict(err): // allowed: the API server checks permissions first
+		case retry.Throttled(err):
 		case errors.Is(o.fail(err), store.ErrUnavailable):
 			outage = o.fail(err)
 		} // ignore other permanent errors, because a real request will report them
@@ -111,8 +115,7 @@ func (o *objects) checkRights(ctx context.Context) error {
 
 // checkDelete reports whether the API server has answered a delete, and returns the error if the RBAC role does not allow it.
 func (o *objects) checkDelete(ctx context.Context, name string) (answered bool, refusal error) {
-	const subject = "/delete" // a Retry-After for this request must not delay the other checks
-	err := o.do(ctx, subject, nil, func() *rest.Request { return o.client.Delete().Name(name).Param("dryRun", meta.DryRunAll) })
+	err := o.do(ctx, checking+"delete", nil, func() *rest.Request { return o.client.Delete().Name(name).Param("dryRun", meta.DryRunAll) })
 	if roleRefuses(err) {
 		return true, err
 	}
@@ -183,7 +186,7 @@ func (o *objects) checkWatch(ctx context.Context, name string) {
 	}
 	var answers [2]error
 	var list sync.WaitGroup
-	list.Go(func() { answers[0] = o.do(ctx, listing, nil, none) })
+	list.Go(func() { answers[0] = o.do(ctx, checking+"list", nil, none) })
 	w, err := o.watch(ctx, none())
 	answers[1] = err
 	if err == nil {
