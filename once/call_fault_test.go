@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/tenure-go/tenure"
+	"github.com/tenure-go/tenure/internal/format/keyspace"
 	"github.com/tenure-go/tenure/once"
 	"github.com/tenure-go/tenure/store"
 	"github.com/tenure-go/tenure/store/faultstore"
@@ -262,8 +263,12 @@ func TestTheJobHasNotBegunInTime(t *testing.T) {
 
 func TestALeaderBeginsNoRunAfterItsWaitTimeout(t *testing.T) {
 	bubble(t, func(t *testing.T, a, _, _ *host) {
+		a.opts.Member.TTL = 10 * time.Second
+		a.Inject(faultstore.Fault{Kind: faultstore.Delay, Delay: 2 * time.Second, Count: 1, Match: func(c faultstore.Call) bool {
+			return slices.ContainsFunc(c.Tx.Then, func(op store.Op) bool { return op.Key == keyspace.SeatKey("nightly") })
+		}})
 		a.Inject(faultstore.Fault{Kind: faultstore.Delay, Delay: 2 * time.Second, Match: func(c faultstore.Call) bool {
-			return slices.Contains(c.Query.Prefixes, "data/once/nightly/")
+			return slices.Contains(c.Query.Prefixes, "data/once/nightly/") && !slices.Contains(c.Query.Prefixes, keyspace.CandidatesOf("nightly"))
 		}})
 		a.opts.WaitTimeout = time.Second
 		if r, err := a.do(t.Context(), nothing); !errors.Is(err, once.ErrMissed) {

@@ -102,6 +102,13 @@ func (g *lossLog) note(safety failover.Safety, revision store.Revision, sent tim
 	g.lostAt, g.revision, g.sent = lostAt, revision, later(g.sent, sent)
 }
 
+// checkedAt returns the revision of the newest listing. The log knows every loss up to there.
+func (g *lossLog) checkedAt() store.Revision {
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	return g.revision
+}
+
 // realTime converts a time on the host's clock into one that can be compared with time.Now.
 func (g *lossLog) realTime(t time.Time) time.Time {
 	return time.Now().Add(t.Round(0).Sub(g.clock()))

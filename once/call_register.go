@@ -38,6 +38,20 @@ func (c *call) register(ctx context.Context, known *store.Entry) (again time.Dur
 	return 0
 }
 
+// beginsWithSpec reports whether the call stores a new job's schedule in the commit that begins its run, which saves a round trip. In a
+// small store it does not, because a lack of room for the schedule must not stop the job.
+func (c *call) beginsWithSpec() bool {
+	return c.replicas == nil && !c.byHand && c.st.Capabilities().MaxTotal == 0
+}
+
+// firstSpec returns what the commit that begins the run r must add in order to store the schedule, if anything.
+func (t *turn) firstSpec(js jobState, r Record) (tx store.Tx) {
+	if t.beginsWithSpec() && t.specIn(js.listing) == nil {
+		tx = compareAndSwap(keyspace.DataPrefix+keyspace.JobSpecKey(t.job), nil, keyspace.Encode(newSpec(t.schedule, t.opts.Host, r.Began.In(t.opts.Clock().Location()))))
+	}
+	return tx
+}
+
 // storeSpec stores the job's schedule, unless it is already stored. The argument known is the stored schedule as last read, or nil. The
 // result disagreement is a warning if the store had a different schedule. Neither result keeps the job from running.
 func (c *call) storeSpec(ctx context.Context, now time.Time, known *store.Entry) (disagreement, err error) {

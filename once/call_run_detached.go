@@ -58,7 +58,7 @@ func (r Record) afterDetached(end memberapi.End, now time.Time) Record {
 // awaitDetached waits for work that outlived its run. It stops that work if an operator asks to stop the run with the given token.
 func (c *call) awaitDetached(shutdown context.Context, token tenure.Token, work *memberapi.Detached) memberapi.End {
 	key := keyspace.DataPrefix + keyspace.JobStopKey(c.job)
-	polls := c.poller.subscribe(c.job, interest{record: key})
+	polls := c.poller.subscribe(c.job, interest{record: key}, nil)
 	defer c.poller.unsubscribe(polls)
 	ended := make(chan memberapi.End)
 	go func() { ended <- work.Wait(shutdown) }()

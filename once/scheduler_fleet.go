@@ -180,6 +180,18 @@ func (f *fleetView) rivals() (ids []string) {
 	return ids
 }
 
+// replicasWith returns the other replicas that accept jobs and have announced this one.
+func (f *fleetView) replicasWith(job string) (others []replicaInfo) {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	for _, s := range f.replicas {
+		if s.takesJobs && s.peer != nil && s.peer.Member != f.filter.own.Member && s.peer.has(job) {
+			others = append(others, s.peer.replicaInfo)
+		}
+	}
+	return others
+}
+
 // anyOther reports whether the announcement of another replica satisfies the function is, which must not block.
 func (f *fleetView) anyOther(is func(*peer) bool) bool {
 	f.mu.Lock()

@@ -33,7 +33,7 @@ import (
 // scheduler_time.go chooses the times to run, scheduler_reconcile.go names and retires jobs, and scheduler_restore.go and
 // scheduler_vouch.go recover from a store that lost data. scheduler_census.go, scheduler_fleet.go and scheduler_runs.go keep a replica from
 // reading other services' jobs. scheduler_succession.go links renamed jobs, and scheduler_stop.go starts the jobs that were already due at
-// shutdown. scheduler_inorder.go and scheduler_ledgers.go handle Task.InOrder.
+// shutdown. scheduler_inorder.go and scheduler_ledgers.go handle Task.InOrder, and scheduler_ahead.go reads jobs before their time.
 
 // maxAuditReads limits how many of a scheduler's checks for missed times read the store concurrently.
 const maxAuditReads = 2
@@ -106,7 +106,8 @@ func (r *replica) listTogether(ctx context.Context, queries []store.Query) ([]st
 		all.Keys, all.Prefixes = append(all.Keys, q.Keys...), append(all.Prefixes, q.Prefixes...)
 	}
 	slices.Sort(all.Keys)
-	all.Keys = slices.Compact(all.Keys)
+	slices.Sort(all.Prefixes)
+	all.Keys, all.Prefixes = slices.Compact(all.Keys), slices.Compact(all.Prefixes)
 	l, _, err := r.poller.losses.list(ctx, r.st, all)
 	return slices.Repeat([]store.Listing{l}, len(queries)), err
 }
@@ -119,16 +120,19 @@ func setMember(set map[string]bool, key string, in bool) {
 	}
 }
 
-// rank returns how many replicas have priority over this one for a job. All replicas compute the same order. When a replica leaves, only
+// rank returns how many of the rivals have priority over this one for a job. All replicas compute the same order. When a replica leaves, only
 // the jobs for which it was first get a new first choice (rendezvous hashing).
-func (r *replica) rank(job string, l *store.Listing) (before int) {
+func (r *replica) rank(job string, rivals []replicaInfo) (before int) {
+	if len(rivals) == 0 {
+		return 0
+	}
 	weight := func(member string) []byte {
 		sum := sha256.Sum256([]byte(job + "\x00" + member))
 		return sum[:]
 	}
 	own := weight(r.opts.Member.ID)
 	failed, self := r.failures.of(job, r.opts.Clock()), contender{r.opts.Host, r.opts.Member.ID}
-	for _, p := range r.contenders(job, l) {
+	for _, p := range rivals {
 		if cmp.Or(r.clockOrder(p.Member), failed.order(self, contender{p.Host, p.Member}), bytes.Compare(weight(p.Member), own)) > 0 {
 			before++
 		}

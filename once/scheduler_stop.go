@@ -149,9 +149,9 @@ func (lc *lastCall) polled(p *poll, js jobState) {
 	}
 }
 
-func (lc *lastCall) runBegun() {
+func (lc *lastCall) runBegun(storedSpec bool) {
 	lc.giveUp(errStopped)
-	lc.taskCall.runBegun()
+	lc.taskCall.runBegun(storedSpec)
 }
 
 func (lc *lastCall) campaign(ctx context.Context, forRun bool, takeTurn func(context.Context, tenure.Term) error) error {

@@ -75,7 +75,7 @@ func TestAStoppedReplicaLeavesDueJobsToOneThatStays(t *testing.T) {
 		a := f.startFar("a", "w", "x", "y", "z")
 		f.startFar("b", "w", "x", "y", "z")
 		until(t, "1h1ms")
-		a.stopWithin(5 * roundTrip)
+		a.stopWithin(9 * roundTrip) // it must release the seats that it has just asked for
 		until(t, "1h1m")
 		f.expectEnded("b done, b done, b done, b done")
 		f.expectWarnings(0, "not begun")
@@ -99,7 +99,7 @@ func TestAStoppedReplicaSaysWhyADueJobHasNotBegun(t *testing.T) {
 	t.Parallel()
 	for cause, hinder := range map[string]func(*scheduler){
 		"the store": func(s *scheduler) {
-			s.st.Inject(faultstore.Fault{Kind: faultstore.Fail, Ops: faultstore.OpCommit, Count: 2})
+			s.st.Inject(faultstore.Fault{Kind: faultstore.Fail, Ops: faultstore.OpCommit, Count: 3})
 		},
 		"replaced": func(s *scheduler) { noError(s.f.t, s.Set(s.tasks(false, "x"))) },
 		"within 30s": func(s *scheduler) {
@@ -111,7 +111,7 @@ func TestAStoppedReplicaSaysWhyADueJobHasNotBegun(t *testing.T) {
 				a := f.startFar("a", "x")
 				until(t, "1h1ms")
 				hinder(a)
-				a.stopWithin(31 * time.Second)
+				a.stopWithin(33 * time.Second) // the release of the seat may time out first
 				f.expect("")
 				f.expectWarnings(1, cause)
 			})
