@@ -47,7 +47,8 @@
 //	queue      the waiting candidates, as of the last look
 //
 // Facts come from looks, rounds, watches, and replies to our own commits. A fact from an older revision never replaces a newer one. After a
-// lost reply or a failed condition, the facts count as unknown until the next look. Nothing is guessed.
+// lost reply or a failed condition, the facts count as unknown until the next look. Nothing is guessed. The first look may be replaced by
+// an earlier read that has found the election empty (Campaign.EmptyAt).
 //
 // # What a Session watches
 //
