@@ -7,7 +7,6 @@ import (
 	"time"
 
 	"github.com/tenure-go/tenure/internal/election/protocol"
-	"github.com/tenure-go/tenure/internal/format/keyspace"
 	"github.com/tenure-go/tenure/store"
 )
 
@@ -40,9 +39,7 @@ func Covers(wide, q store.Query) bool {
 // EmptyAt returns the read's revision if it shows that the election has no leader, candidate or pause, and that the member is not drained.
 // Otherwise it returns 0.
 func (r *Read) EmptyAt(election, member string) store.Revision {
-	q := protocol.LookQuery(election)
-	q.Keys, q.Prefixes = append(q.Keys, keyspace.DrainKey(member)), []string{keyspace.CandidatesOf(election)}
-	if l, ok := r.Answer(q); ok && len(l.Entries) == 0 {
+	if l, ok := r.Answer(protocol.EmptyQuery(election, member)); ok && len(l.Entries) == 0 {
 		return l.Revision
 	}
 	return 0

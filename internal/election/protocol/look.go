@@ -16,6 +16,14 @@ func LookQuery(election string) store.Query {
 	}
 }
 
+// EmptyQuery returns the part of LookQuery that must have no entries for Campaign.EmptyAt.
+func EmptyQuery(election, member string) store.Query {
+	return store.Query{
+		Keys:     []string{keyspace.SeatKey(election), keyspace.PauseKey(election), keyspace.DrainKey(member)},
+		Prefixes: []string{keyspace.CandidatesOf(election)},
+	}
+}
+
 // SubListing extracts the result of q from l, which is the result of several merged queries.
 func SubListing(l *store.Listing, q store.Query) store.Listing {
 	p := store.Listing{Revision: l.Revision}

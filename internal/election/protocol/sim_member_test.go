@@ -7,7 +7,6 @@ import (
 	"strings"
 	"time"
 
-	"github.com/tenure-go/tenure/internal/election/memberapi"
 	"github.com/tenure-go/tenure/internal/election/protocol"
 	"github.com/tenure-go/tenure/internal/format/keyspace"
 	"github.com/tenure-go/tenure/store"
@@ -685,10 +684,8 @@ func (m *member) readAhead() {
 		return
 	}
 	for i, name := range m.w.elections {
-		q := protocol.LookQuery(name)
-		read := memberapi.Read{Query: q, Listing: m.server().list(q)}
-		if at := read.EmptyAt(name, m.name); at != 0 {
-			m.emptyAt[i] = at
+		if l := m.server().list(protocol.EmptyQuery(name, m.name)); len(l.Entries) == 0 {
+			m.emptyAt[i] = l.Revision
 		}
 	}
 }
