@@ -44,9 +44,37 @@ func TestALoginTakesFewRoundTrips(t *testing.T) {
 	testenv.CloseAtEnd(t, m)
 	_, err = m.inCluster(t.Context())
 	testenv.Check(t, err)
-	expect(3, true)
+	expect(2, true)
 	testenv.Check(t, m.withDedicatedClient(t.Context(), func(*master) error { return nil }))
 	expect(2, false)
+}
+
+// announcing makes a server accept the commands for notifications of maintenance, by replacing them with a command that it knows.
+type announcing struct{ recorded }
+
+func (a announcing) Write(b []byte) (int, error) {
+	before, _, found := strings.Cut(string(b), "$6\r\nclient\r\n$19\r\nmaint_notifications")
+	if !found {
+		return a.recorded.Write(b)
+	}
+	_, _ = a.writes.Write(b)
+	_, err := a.Conn.Write([]byte(before[:strings.LastIndexByte(before, '*')] + "*2\r\n$6\r\nSELECT\r\n$1\r\n0\r\n"))
+	return len(b), err
+}
+
+func TestAServerThatAnnouncesMaintenanceIsAskedTo(t *testing.T) {
+	t.Parallel()
+	writes := new(testenv.Output)
+	m, err := dial(t.Context(), redis.Options{Addr: server(t).Addr(), Dialer: func(ctx context.Context, network, address string) (net.Conn, error) {
+		conn, err := new(net.Dialer).DialContext(ctx, network, address)
+		return announcing{recorded{conn, writes}}, err
+	}}, nil)
+	testenv.Check(t, err)
+	testenv.CloseAtEnd(t, m)
+	testenv.Check(t, m.Ping(t.Context()).Err())
+	if !strings.Contains(writes.String(), "maint_notifications\r\n$2\r\non") {
+		t.Errorf("the notifications were not switched on:\n%s", writes)
+	}
 }
 
 func TestOpenPipelinesItsChecksWithRole(t *testing.T) {
