@@ -39,5 +39,6 @@
 //	when to log in connect.go, loginlimit.go, rest.go, lifetime.go
 //	as which user  rotation.go
 //	at which host  hosts.go, search.go, readonly.go, replaced.go, standbys.go, logical.go, trial.go
+//	without TLS    plaintext.go
 //	poolers        pooler.go
 package connpool
