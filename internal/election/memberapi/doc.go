@@ -37,6 +37,7 @@
 //	connpool.idleOnly        the pool of pgstore       its hook BeforeConnect    the same
 //	connpool.loginContext    the pool of pgstore       its hook BeforeConnect    the same
 //	connpool.identityKey     the pool of pgstore       its hook BeforeConnect    the same
+//	connpool.questionsKey    pgstore.Open              the pool, at a login      Open takes another round trip
 //
 // Packages tenure, shard, once and kubestore set these variables during initialization, because internal packages cannot import them:
 //

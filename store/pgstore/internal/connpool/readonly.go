@@ -117,7 +117,7 @@ func (s refusedServer) isReadOnly(ctx context.Context, conf *pgconn.Config, addr
 	if !errors.Is(s.err, errSubscriber) {
 		schema = ""
 	}
-	_, readOnly, err := inspect(ctx, conn, schema)
+	_, readOnly, err := inspect(ctx, conn, schema, "")
 	return err == nil && readOnly || errors.Is(err, errSubscriber)
 }
 
