@@ -20,18 +20,17 @@ func compound(value []byte, statement string) string {
 
 const valueVariable = "@tenure_value"
 
-// tryCompound tests whether compound statements work, since a proxy may reject them, and sets r.takesCompound. The test statement changes
-// no rows.
-func (r *registers) tryCompound(ctx context.Context, c *conn) error {
-	if !c.annotates() {
-		return nil
+// tryCompound runs a write that changes no rows. It uses that write to test whether compound statements work, since a proxy may reject them,
+// and sets r.takesCompound.
+func (r *registers) tryCompound(ctx context.Context, c *conn, write string) error {
+	if c.annotates() {
+		_, err := c.ExecContext(ctx, compound(nil, write))
+		if r.takesCompound = err == nil; !unsupported(err) {
+			return err
+		}
 	}
-	_, err := c.ExecContext(ctx, compound(nil, "UPDATE "+r.table+" SET value = "+valueVariable+r.noRow(c)))
-	r.takesCompound = err == nil
-	if broken(err) || rolledBack(err) || notPrimary(err) {
-		return err
-	}
-	return nil
+	_, err := c.ExecContext(ctx, write)
+	return err
 }
 
 // noRow returns a WHERE clause that matches no rows. The clause reads system variables to force row-based logging. Otherwise

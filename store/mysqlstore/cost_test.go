@@ -140,3 +140,51 @@ func TestAStartReadsTheBookOnce(t *testing.T) {
 		t.Errorf("the first listing has %v, %v", l.Entries, err)
 	}
 }
+
+// statementsOfAStart opens a store that has been used before, through a proxy that applies edit. It returns the statements after the login.
+func statementsOfAStart(t *testing.T, edit func(statement string) string) (*Store, []string) {
+	t.Helper()
+	name := "?name=" + rand.Text()
+	testenv.Check(t, put(t.Context(), opened(t, server(t).URL()+name), "k"))
+	var sent testenv.Output
+	proxy := storeenv.BalanceMySQL(t, func(_ int, statement string) string {
+		_, _ = sent.Write([]byte(statement + "\x00"))
+		return edit(statement)
+	}, server(t))
+	st := opened(t, proxy.URL+name)
+	return st, strings.FieldsFunc(sent.String(), func(r rune) bool { return r == 0 })
+}
+
+func TestAStartSendsFiveStatements(t *testing.T) {
+	t.Parallel()
+	st, sent := statementsOfAStart(t, func(statement string) string { return statement })
+	if len(sent) != 5 || st.registers.stampFor(regstore.Book) == "" {
+		t.Errorf("the stamp is %q after these statements:\n%s", st.registers.stampFor(regstore.Book), strings.Join(sent, "\n"))
+	}
+}
+
+func TestAStartAsksSeparatelyIfAProxyInterferes(t *testing.T) {
+	t.Parallel()
+	for _, c := range []struct {
+		old, replacement string
+		stamped          bool
+	}{
+		{" /*M!", " /*", true},                          // the proxy drops comments
+		{"/*M! , wsrep", "/*M! , unknown", true},        // MariaDB was built without Galera
+		{"CURRENT_USER(), (", "unsupported(), (", true}, // the proxy refuses the early read
+		{"NOT LIKE", "UNSUPPORTED", false},              // the proxy refuses a write that checks the stamp
+	} {
+		st, _ := statementsOfAStart(t, func(statement string) string { return strings.Replace(statement, c.old, c.replacement, 1) })
+		testenv.Check(t, st.registers.do(t.Context(), func(ctx context.Context, conn *conn) error {
+			settings, err := conn.readSettings(ctx, "SESSION")
+			if wait := settings["wsrep_sync_wait"]; conn.knowsGalera() && wait != "7" {
+				t.Errorf("without %q: wsrep_sync_wait is %q", c.old, wait)
+			}
+			return err
+		}))
+		if stamp := st.registers.stampFor(regstore.Book); (stamp != "") != c.stamped {
+			t.Errorf("without %q: the stamp is %q", c.old, stamp)
+		}
+		testenv.Check(t, put(t.Context(), st, "k"))
+	}
+}

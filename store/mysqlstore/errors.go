@@ -85,6 +85,11 @@ func broken(err error) bool {
 	return err != nil && errorNumber(err) == 0 && !notPrimary(err) && !classified(err)
 }
 
+// unsupported reports whether err may mean that the server or a proxy does not support the statement, so that a plainer one is worth a try.
+func unsupported(err error) bool {
+	return err != nil && !broken(err) && !rolledBack(err) && !notPrimary(err)
+}
+
 // classified reports whether err was produced by this package for regstore, and so needs no further conversion.
 func classified(err error) bool {
 	_, failed := errors.AsType[*requestError](err)

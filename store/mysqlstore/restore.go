@@ -49,8 +49,11 @@ func (s stamp) replaces(v regstore.Version) bool {
 
 // fromTable returns a subquery that evaluates an expression on the table's row in information_schema.
 func (r *registers) fromTable(expression string) string {
-	return "(SELECT " + expression + " FROM information_schema.TABLES WHERE TABLE_SCHEMA = _utf8mb4 " + literal(r.database) +
-		" AND TABLE_NAME = '" + tableName + "')"
+	database := "_utf8mb4 " + literal(r.database)
+	if r.database == "" { // see readEarly
+		database = "DATABASE()"
+	}
+	return "(SELECT " + expression + " FROM information_schema.TABLES WHERE TABLE_SCHEMA = " + database + " AND TABLE_NAME = '" + tableName + "')"
 }
 
 const createdSQL = "FLOOR(UNIX_TIMESTAMP(MAX(CREATE_TIME)))"
@@ -97,16 +100,21 @@ func (r *registers) readStamp(ctx context.Context, c *conn) (created time.Time, 
 	return time.Now().Add(-time.Duration(max(age.Int64-1, 0)) * time.Second), nil // the server rounds both times down
 }
 
-// tryStamp reads the first stamp, and tests whether a write can check it. A proxy such as Vitess may refuse that, and versions then get no
-// stamp. The test statement changes no rows. It is an UPDATE, because Vitess accepts the check in a DELETE, but in no other write.
-func (r *registers) tryStamp(ctx context.Context, c *conn) error {
-	_, err := r.readStamp(ctx, c)
+// tryStamp runs a DELETE that matches no rows. It uses that write to test whether writes can check the stamp. A proxy such as Vitess may
+// refuse that, and versions then get no stamp. It reads the table's first stamp unless the caller knows it.
+func (r *registers) tryStamp(ctx context.Context, c *conn, known sql.NullString) (err error) {
+	write := "DELETE FROM " + r.table + r.noRow(c)
+	if known.Valid {
+		r.stamp.Store(new(stamp(known.String)))
+	} else {
+		_, err = r.readStamp(ctx, c)
+	}
 	if err == nil {
-		_, err = c.ExecContext(ctx, "UPDATE "+r.table+" SET version = ''"+r.noRow(c)+r.notReplaced(c, r.stampFor(regstore.Book)))
+		_, err = c.ExecContext(ctx, write+r.notReplaced(c, r.stampFor(regstore.Book)))
 	}
-	if err == nil || broken(err) || rolledBack(err) || notPrimary(err) {
-		return err
+	if unsupported(err) {
+		r.stamp.Store(nil)
+		_, err = c.ExecContext(ctx, write)
 	}
-	r.stamp.Store(nil)
-	return nil
+	return err
 }
