@@ -100,21 +100,21 @@ func (r *registers) readStamp(ctx context.Context, c *conn) (created time.Time, 
 	return time.Now().Add(-time.Duration(max(age.Int64-1, 0)) * time.Second), nil // the server rounds both times down
 }
 
-// tryStamp runs a DELETE that matches no rows. It uses that write to test whether writes can check the stamp. A proxy such as Vitess may
-// refuse that, and versions then get no stamp. It reads the table's first stamp unless the caller knows it.
-func (r *registers) tryStamp(ctx context.Context, c *conn, known sql.NullString) (err error) {
-	write := "DELETE FROM " + r.table + r.noRow(c)
+// tryStamp calls probe, which runs writes that change no rows, with the condition that checks the stamp. A proxy may refuse that condition:
+// Vitess accepts it in a DELETE, but in no other write. Then probe is called again without it, and versions get no stamp. tryStamp reads the
+// table's first stamp unless the caller knows it.
+func (r *registers) tryStamp(ctx context.Context, c *conn, known sql.NullString, probe func(condition string) error) (err error) {
 	if known.Valid {
 		r.stamp.Store(new(stamp(known.String)))
 	} else {
 		_, err = r.readStamp(ctx, c)
 	}
 	if err == nil {
-		_, err = c.ExecContext(ctx, write+r.notReplaced(c, r.stampFor(regstore.Book)))
+		err = probe(r.notReplaced(c, r.stampFor(regstore.Book)))
 	}
 	if unsupported(err) {
 		r.stamp.Store(nil)
-		_, err = c.ExecContext(ctx, write)
+		err = probe("")
 	}
 	return err
 }
