@@ -66,12 +66,12 @@ func TestOnlyAnAnsweredRenewalCountsWhileAMemberJoins(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			bubble(t, func(t *testing.T, w *world) {
 				a, began, end := w.prepare(), time.Now(), time.Now().Add(trust)
-				afterTheFirst := func(faultstore.Call) bool { return time.Since(began) > round }
+				afterTheFirst := func(faultstore.Call) bool { return time.Since(began) > trust/2 }
 				a.st.Inject(faultstore.Fault{Ops: faultstore.OpRenew, Match: afterTheFirst})
-				a.delayCalls(faultstore.OpCommit, round+time.Millisecond)
+				a.delayCalls(faultstore.OpCommit, trust/2+time.Millisecond)
 				a.delayCalls(faultstore.OpRenew, time.Second)
 				if answered {
-					end = end.Add(round) // from before it was sent
+					end = end.Add(trust / 2) // from before it was sent
 				} else {
 					a.st.Inject(faultstore.Fault{Kind: faultstore.LoseReply, Ops: faultstore.OpRenew})
 				}

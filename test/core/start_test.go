@@ -134,3 +134,17 @@ func TestAFailedJoinDeliversNoRead(t *testing.T) {
 		}
 	})
 }
+
+func TestASlowLinkAddsNoRoundTrip(t *testing.T) {
+	bubble(t, func(t *testing.T, w *world) {
+		const slow = round + trip
+		w.must(w.join("earlier").Close())
+		n, began := w.prepare(), time.Now()
+		n.delayCalls(faultstore.OpAll, slow)
+		n.joinFor("a")
+		l := n.campaign("x")
+		same(t, "the time until the term", time.Since(began), 3*slow)
+		w.pass(3 * ttl)
+		same(t, "the term's cause", l.Cause(), nil)
+	})
+}
