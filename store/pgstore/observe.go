@@ -76,33 +76,46 @@ func (s leases) Leases(ctx context.Context, known int64) (all []store.Lease, sta
 	return all, state, err
 }
 
-// Pulses implements expiry.Driver. Members call it about twice per heartbeat, and behind a pooler every reply repeats the column
-// descriptions. To keep replies small, each row is packed into one column: three 8-byte numbers and a boolean.
-func (s leases) Pulses(ctx context.Context, ids []store.LeaseID) (all []expiry.Pulse, err error) {
+// Pulses implements expiry.Driver.
+func (s leases) Pulses(ctx context.Context, ids []store.LeaseID) ([]expiry.Pulse, error) {
+	var packed []byte
+	if err := s.look(ctx, firstRow(&packed), s.pulsesSQL("$1"), numbersOf(ids)); err != nil {
+		return nil, err
+	}
+	return unpack(packed)
+}
+
+// pulsesSQL returns a query for the pulses of the leases in the parameter ids. Members read them with each heartbeat, and the reply may
+// repeat the column descriptions. To keep it small, all are packed into one value: three 8-byte numbers and a boolean for each lease.
+func (s *Store) pulsesSQL(ids string) string {
+	return `SELECT string_agg(int8send(id) || int8send(ttl) || int8send(pulse) || boolsend(` + s.replicaSQL() + `), '') AS p ` +
+		`FROM "tenure".leases WHERE id = ANY(` + ids + `::bigint[])`
+}
+
+func numbersOf(ids []store.LeaseID) []int64 {
 	numbers := make([]int64, len(ids))
 	for i, id := range ids {
 		numbers[i] = int64(id)
 	}
-	err = s.look(ctx, func(rows pgx.Rows) error {
-		all = nil
-		var packed []byte
-		_, err := pgx.ForEachRow(rows, []any{&packed}, func() error {
-			var row struct {
-				ID, TTL, Pulse int64
-				Replica        bool
-			}
-			if _, err := binary.Decode(packed, binary.BigEndian, &row); err != nil {
-				return err
-			}
-			p := describe(store.Lease{ID: store.LeaseID(row.ID), TTL: time.Duration(row.TTL)}, row.Pulse)
-			p.Replica = row.Replica
-			all = append(all, p)
-			return nil
-		})
-		return err
-	}, `SELECT int8send(id) || int8send(ttl) || int8send(pulse) || boolsend(`+s.replicaSQL()+`) AS p
-		FROM "tenure".leases WHERE id = ANY($1::bigint[])`, numbers)
-	return all, err
+	return numbers
+}
+
+// unpack decodes the result of pulsesSQL.
+func unpack(packed []byte) (all []expiry.Pulse, err error) {
+	for len(packed) > 0 {
+		var row struct {
+			ID, TTL, Pulse int64
+			Replica        bool
+		}
+		n, err := binary.Decode(packed, binary.BigEndian, &row)
+		if err != nil {
+			return nil, err
+		}
+		p := describe(store.Lease{ID: store.LeaseID(row.ID), TTL: time.Duration(row.TTL)}, row.Pulse)
+		p.Replica = row.Replica
+		all, packed = append(all, p), packed[n:]
+	}
+	return all, nil
 }
 
 // OnReplica implements expiry.Replicated.
@@ -113,7 +126,7 @@ func (s leases) OnReplica(ctx context.Context) (replica bool, err error) {
 
 // replicaSQL returns an expression that is true on a standby and on a logical subscriber. It must be part of the statement that reads the
 // leases, because a separate statement may reach a different server.
-func (s leases) replicaSQL() string {
+func (s *Store) replicaSQL() string {
 	if s.tables.subscribed.Load() {
 		return "pg_is_in_recovery() OR " + connpool.SubscribedSQL(connpool.Literal(s.schema))
 	}
@@ -134,7 +147,7 @@ func (s leases) End(ctx context.Context, p expiry.Pulse) (ended bool, err error)
 func (s *Store) noteLeases(changes ...store.Changes) {
 	for _, ch := range changes {
 		for _, ev := range ch.Events {
-			s.observer.Saw(store.Lease{ID: ev.Entry.Lease})
+			s.observer.SawEntry(ev.Entry)
 		}
 	}
 }

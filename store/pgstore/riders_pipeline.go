@@ -41,21 +41,21 @@ func (s *Store) carry(ctx context.Context, conn *pgx.Conn, read func(pgx.Rows) e
 		defer cancel()
 		defer context.AfterFunc(connpool.WhileCurrent(conn), cancel)()
 		for _, r := range riders {
-			r.receive(conn, pipeline)
+			r.receive(conn, pipeline, err == nil)
 		}
 		_ = pipeline.Close() // after an error the pool drops the connection
 	}, err
 }
 
 // receive reads the next result from the pipeline, and hands it to the waiting read r. After an error, r keeps waiting and sends its
-// statement itself.
-func (r *request) receive(conn *pgx.Conn, pipeline *pgconn.Pipeline) {
+// statement itself. The argument committed says whether the main statement has succeeded.
+func (r *request) receive(conn *pgx.Conn, pipeline *pgconn.Pipeline, committed bool) {
 	var answer *pgconn.Result
 	err := readTransaction(conn, pipeline, func(result *pgconn.ResultReader) error {
 		answer = result.Read()
 		return answer.Err
 	})
-	if err == nil && answer != nil {
+	if err == nil && answer != nil && (committed || r.pipeline == nil) {
 		r.answer.Store(answer)
 		r.stopWaiting()
 	}

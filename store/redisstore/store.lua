@@ -344,15 +344,26 @@ function operations.grant()
   return answer('ok', {ARGV[3], record})
 end
 
--- renew takes an ID and a pulse. It returns the ID and the record. It adds no data, so it also works while the memory is full.
+-- withPulses appends the ID and the record of each live lease in the arguments, from the given one on.
+local function withPulses(found, from)
+  for i = from, #ARGV do
+    local n = #found
+    if lease(ARGV[i]) then found[n + 1], found[n + 2] = ARGV[i], lease(ARGV[i]) end
+  end
+  return found
+end
+
+-- renew takes an ID, a pulse, and the IDs of other leases. It returns the ID and the record, and then what pulses would return for the
+-- others. It adds no data, so it also works while the memory is full.
 function operations.renew()
   if recordFailover() then return answer('again') end
   if not lease(ARGV[3]) then return answer('gone', {ARGV[3]}) end
   local record = string.match(lease(ARGV[3]), '^%d*') .. ' ' .. ARGV[4]
+  local found = withPulses({ARGV[3], record}, 5)
   sweep()
   plan('HSET', DATA, 'l' .. ARGV[3], record)
   apply(false)
-  return answer('ok', {ARGV[3], record})
+  return answer('ok', found)
 end
 
 -- revoke takes an ID, and the pulse that the lease must have, or ''.
@@ -432,12 +443,7 @@ end
 
 -- pulses takes IDs, and returns the ID and the record of each live lease.
 function operations.pulses()
-  local found = {}
-  for i = 3, #ARGV do
-    local n = #found
-    if lease(ARGV[i]) then found[n + 1], found[n + 2] = ARGV[i], lease(ARGV[i]) end
-  end
-  return answer('ok', found)
+  return answer('ok', withPulses({}, 3))
 end
 
 -- leases takes the mark of the ring that the caller knows, the last member that it has read, and a count. It returns the present

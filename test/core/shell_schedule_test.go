@@ -36,9 +36,13 @@ const (
 type shellKind struct {
 	wrap      func(store.Store) store.Store // makes the store a broken one
 	interfere bool                          // others end leases and delete seats; no other faults
+	carries   bool                          // the store sends a read together with the renewal before it
 }
 
 func (k shellKind) store(st store.Store) store.Store {
+	if k.carries {
+		st = &carrying{Store: st}
+	}
 	if k.wrap != nil {
 		st = k.wrap(st)
 	}

@@ -36,7 +36,7 @@ func TestShell(t *testing.T) {
 	t.Run("schedules", func(t *testing.T) {
 		seeds.Each(t, schedules, func(t *testing.T, seed uint64) {
 			t.Parallel()
-			found := runShell(t, seed, shellKind{})
+			found := runShell(t, seed, shellKind{carries: seed%2 == 0})
 			found.report(t)
 			total.add(found.tally)
 		})

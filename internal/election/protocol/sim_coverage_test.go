@@ -17,6 +17,7 @@ import (
 type coverage struct {
 	schedules, steps   int
 	begins             int
+	carried            int // rounds whose read was sent together with the renewal
 	overlaps           int // rounds whose steps overlapped
 	clearances, passed int // passed: commits of cleared elections
 	tries, triesWon    int
@@ -119,6 +120,7 @@ func (c *coverage) add(o *coverage) {
 	c.schedules += o.schedules
 	c.steps += o.steps
 	c.begins += o.begins
+	c.carried += o.carried
 	c.overlaps += o.overlaps
 	c.clearances += o.clearances
 	c.passed += o.passed
@@ -186,6 +188,7 @@ func (c *coverage) missing(abuse bool) (missing []string) {
 		never(c.lateEffects[move], "move %q never took effect late", move)
 	}
 	never(c.moves[protocol.MoveWithdraw].marks, "no withdrawal left a mark")
+	never(c.carried, "no read was sent together with a renewal")
 	never(c.overlaps, "the steps of a round never overlapped")
 	never(c.writes[0], "no guarded write was refused")
 	never(c.writes[1], "no guarded write was applied")

@@ -67,6 +67,7 @@ type reply struct {
 	query store.Query   // the query of a listing
 	timer store.LeaseID // of the wait that a listing has shown
 	then  []request     // the requests that the shell sends next
+	next  *reply        // the reply to a read that was sent together with this renewal
 }
 
 // Requests that a user sends under the guard of a term.
@@ -449,6 +450,9 @@ func (w *world) round(m *member, a protocol.Round, req request, err error) reply
 	if err != nil || req.overlaps {
 		return reply{event: ev}
 	}
+	if w.carries && a.ID%3 != 0 {
+		return reply{event: ev, next: new(w.round(m, a, read, nil))}
+	}
 	return reply{event: ev, then: []request{read}}
 }
 
@@ -468,6 +472,11 @@ func (m *member) answer(i int) {
 	for _, req := range r.then {
 		req.sent = m.instant()
 		m.requests = append(m.requests, req)
+	}
+	if r.next != nil {
+		m.w.coverage.carried++
+		m.replies = append(m.replies, *r.next)
+		m.step(protocol.Hasten{At: m.instant().Add(m.host.ttl / 10)})
 	}
 	if _, ok := r.event.(protocol.Overlapping); ok {
 		m.w.coverage.overlaps++

@@ -141,7 +141,7 @@ func makeSchedule(seed uint64, abuse bool, mut mutation) schedule {
 		watches:   int(seed / 3 % 4),
 		mutation:  mut,
 		crossing:  seed%8 == 0,
-		overlaps:  seed%5 == 1, readsAhead: seed%7 < 3}
+		overlaps:  seed%5 == 1, readsAhead: seed%7 < 3, carries: seed%11 < 5}
 	drift := simDrift / 2.01 // so the rates of any two clocks differ by less than simDrift
 	if abuse && r.IntN(2) == 0 {
 		drift = 0.2

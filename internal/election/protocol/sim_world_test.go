@@ -25,6 +25,7 @@ type setting struct {
 	abuse       bool // others break the assumptions of the guarantees
 	failover    bool // the store fails over
 	visibleLate bool // it shows no commit early, and its old primary is stopped
+	carries     bool // two rounds in three send their read together with the renewal, and candidates hasten their rounds
 	overlaps    bool // the store is busy, so the read of every other round does not wait for its renewal
 	readsAhead  bool // members begin campaigns with reads of any age, and send their first heartbeat a round after the grant
 	moving      bool // elections move to another store, and groups take their names

@@ -23,7 +23,7 @@ func TestAReadFollowsOnlyASuccessfulWriteInItsOwnDriver(t *testing.T) {
 			var followed [4]bool
 			err := flight.Do(t.Context(), func(ctx context.Context) error {
 				taken = flight.Take[int](ctx, driver)
-				time.Sleep(time.Minute)
+				time.Sleep(time.Minute) // virtual time
 				taken = append(taken, flight.Take[int](ctx, driver)...)
 				return result
 			},
@@ -92,5 +92,59 @@ func TestAWriteCanAwaitItsReads(t *testing.T) {
 			}
 			return nil
 		}, func(ctx context.Context) { followed = flight.Board(ctx, driver, 1) })
+	})
+}
+
+func TestAnOfferedReadCountsOnlyBehindTheOneSuccessfulWrite(t *testing.T) {
+	write := func(ok bool) func(context.Context) {
+		return func(ctx context.Context) {
+			flight.Take[int](ctx, driver)
+			flight.Land(ctx, ok)
+		}
+	}
+	for name, c := range map[string]struct {
+		writes        []func(context.Context)
+		readsIn       string
+		runs, follows bool
+	}{
+		"the driver does not take part":    {nil, driver, false, false},
+		"the write succeeds":               {[]func(context.Context){write(true)}, driver, true, true},
+		"the read reaches another store":   {[]func(context.Context){write(true)}, otherDriver, true, false},
+		"a wrapper repeats a failed write": {[]func(context.Context){write(false), write(true)}, driver, true, false},
+		"a wrapper makes two writes":       {[]func(context.Context){write(true), write(true)}, driver, true, false},
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			ran := false
+			f := flight.Offer(t.Context(), func(ctx context.Context) {
+				ran = true
+				flight.Board(ctx, c.readsIn, 1)
+			})
+			for _, write := range c.writes {
+				write(f.Write(t.Context()))
+			}
+			if followed := f.Followed(true); ran != c.runs || followed != c.follows {
+				t.Errorf("%s: the read has run: %v, and followed: %v", name, ran, followed)
+			}
+		})
+	}
+}
+
+func TestAnOfferedReadThatComesLateStillWaitsForTheWrite(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		left, answered := make(chan struct{}), false
+		f := flight.Offer(t.Context(), func(ctx context.Context) {
+			<-left
+			flight.Board(ctx, driver, 1)
+			answered = true
+		})
+		ctx := f.Write(t.Context())
+		flight.Take[int](ctx, driver)
+		close(left)
+		if synctest.Wait(); answered {
+			t.Error("the read has overtaken the write")
+		}
+		if flight.Land(ctx, true); !f.Followed(true) {
+			t.Error("the read does not count")
+		}
 	})
 }

@@ -167,11 +167,16 @@ func (o *Observer) read(ctx context.Context, ids []store.LeaseID) (map[store.Lea
 	o.reportReplica(pulses)
 	o.mu.Lock()
 	defer o.mu.Unlock()
+	return o.note(ids, pulses, sent), nil
+}
+
+// note records the result of a read that was sent at the given time; see Observer.read. The caller holds o.mu.
+func (o *Observer) note(ids []store.LeaseID, pulses []Pulse, sent time.Time) map[store.LeaseID]lease {
 	arrived, found := time.Now(), make(map[store.LeaseID]lease, len(pulses))
 	for _, p := range pulses {
 		l := o.add(p.ID)
-		if l.own && l.since.After(sent) {
-			// The read raced with our own renewal, so p may be stale. Mistaking it for a new renewal would restart the TTL.
+		if l.own && l.since.After(sent) || l.asked.After(sent) {
+			// The read raced with our own renewal or with a later read, so p may be stale. Mistaking it for a new renewal would restart the TTL.
 			found[p.ID] = *l
 			continue
 		}
@@ -192,6 +197,9 @@ func (o *Observer) read(ctx context.Context, ids []store.LeaseID) (map[store.Lea
 		if due := p.Written.Add(l.pace); l.timed && l.pace > 0 && due.After(sent) && due.Add(renewalSlack).Before(l.next) {
 			l.next = due.Add(renewalSlack)
 		}
+		if o.leavesToHeartbeats(l, arrived) {
+			l.next, l.timed = l.carried.Add(l.beat+renewalSlack), false
+		}
 		// Poll exactly when the TTL runs out, rather than after that or just before it.
 		if end := l.since.Add(p.TTL); end.Before(l.next.Add(p.TTL / (2 * readsPerTTL))) {
 			l.next = end
@@ -205,7 +213,7 @@ func (o *Observer) read(ctx context.Context, ids []store.LeaseID) (map[store.Lea
 			}
 		}
 	}
-	return found, nil
+	return found
 }
 
 // nextRead returns when to poll p's lease again. The default interval can add up to TTL/4 to a takeover. If that is over a second and the

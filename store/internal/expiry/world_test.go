@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/tenure-go/tenure/internal/concurrency/retry"
+	"github.com/tenure-go/tenure/internal/storectx/handlestate"
 	"github.com/tenure-go/tenure/store"
 )
 
@@ -22,6 +23,7 @@ type world struct {
 	state     int64
 	marks     int
 	rows      int   // the number of leases and pulses that the server has sent
+	reads     int   // the number of calls of Pulses
 	refuse    error // the answer to End
 	ends      int   // the number of calls of End
 }
@@ -49,7 +51,14 @@ func (w *world) Leases(_ context.Context, known int64) (all []store.Lease, state
 	return all, w.state, nil
 }
 
-func (w *world) Pulses(_ context.Context, ids []store.LeaseID) (all []Pulse, err error) {
+func (w *world) Pulses(_ context.Context, ids []store.LeaseID) ([]Pulse, error) {
+	w.mu.Lock()
+	w.reads++
+	w.mu.Unlock()
+	return w.pulsesOf(ids), nil
+}
+
+func (w *world) pulsesOf(ids []store.LeaseID) (all []Pulse) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	for _, id := range ids {
@@ -58,7 +67,7 @@ func (w *world) Pulses(_ context.Context, ids []store.LeaseID) (all []Pulse, err
 		}
 	}
 	w.rows += len(ids)
-	return all, nil
+	return all
 }
 
 func (w *world) End(_ context.Context, p Pulse) (bool, error) {
@@ -95,11 +104,12 @@ func (w *world) observerWith(d Driver, readOnly bool) *Observer {
 
 // kind describes a process.
 type kind struct {
-	ttl    time.Duration
-	beat   time.Duration // between two renewals; zero: a third of the TTL
-	leases int           // beside the first
-	skew   time.Duration // of its wall clock
-	place  int64         // in the ring; zero: any
+	ttl     time.Duration
+	beat    time.Duration // between two renewals; zero: a third of the TTL
+	leases  int           // beside the first
+	skew    time.Duration // of its wall clock
+	place   int64         // in the ring; zero: any
+	carries bool          // its renewals read pulses, and follow the observer's suggestions
 }
 
 // process renews its leases until it dies.
@@ -133,7 +143,15 @@ func (w *world) startWith(d Driver, k kind) process {
 	var renewing sync.WaitGroup
 	p.die = func() { cancel(); renewing.Wait(); p.Close() }
 	renewing.Go(func() {
-		for retry.Sleep(ctx, cmp.Or(k.beat, k.ttl/3)) {
+		beat := cmp.Or(k.beat, k.ttl/3)
+		for next := time.Now().Add(beat); retry.Sleep(ctx, time.Until(next)); {
+			next = time.Now().Add(beat)
+			if k.carries {
+				ids, found := p.Along(handlestate.WithBeat(ctx, &handlestate.Beat{
+					Interval: beat, Read: func(map[store.LeaseID]handlestate.Pulse) {}, Hasten: func(at time.Time) { next = at },
+				}))
+				found(w.pulsesOf(ids))
+			}
 			w.renew(p, k)
 		}
 	})

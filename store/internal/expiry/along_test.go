@@ -1,0 +1,117 @@
+package expiry
+
+import (
+	"fmt"
+	"sync"
+	"testing"
+	"time"
+
+	"github.com/tenure-go/tenure/internal/concurrency/retry"
+	"github.com/tenure-go/tenure/store"
+)
+
+// member has the default settings.
+var member = kind{ttl: 10 * time.Second, beat: 2 * time.Second, carries: true}
+
+func placeOf(p process, queue string) store.Entry {
+	return store.Entry{Key: fmt.Sprintf("%s/%016x", queue, uint64(p.ids[0])), Lease: p.ids[0]}
+}
+
+// election starts a leader and two candidates, the given time apart, and lets them settle.
+func (w *world) election(apart time.Duration) (all []process) {
+	for i := range 3 {
+		k := member
+		k.place = int64(1 + i)
+		p := w.start(k)
+		all = append(all, p)
+		for _, other := range all {
+			p.Listed(store.Prefix(""), []store.Entry{placeOf(other, "x")})
+			other.SawEntry(placeOf(p, "x"))
+		}
+		time.Sleep(apart) // virtual
+	}
+	var listing sync.WaitGroup
+	w.t.Cleanup(listing.Wait)
+	seat := all[0]
+	listing.Go(func() {
+		for retry.Sleep(w.t.Context(), member.beat) {
+			list(all[1].Observer, seat)
+			list(all[2].Observer, seat)
+		}
+	})
+	time.Sleep(3 * member.ttl) // virtual
+	return all
+}
+
+func (w *world) lateBy(p process) time.Duration {
+	p.die()
+	time.Sleep(3 * member.ttl) // virtual
+	return time.Duration((w.outlived(p) - 1) * float64(member.ttl))
+}
+
+func inEachPhase(t *testing.T, test func(t *testing.T, w *world, apart time.Duration)) {
+	t.Helper()
+	for phase := range 20 {
+		inWorld(t, func(t *testing.T, w *world) {
+			t.Helper()
+			test(t, w, time.Duration(phase)*member.beat/20+time.Millisecond)
+		})
+	}
+}
+
+func TestTheHeartbeatsOfAnElectionLeaveNothingToPoll(t *testing.T) {
+	t.Parallel()
+	inEachPhase(t, func(t *testing.T, w *world, apart time.Duration) {
+		t.Helper()
+		w.election(apart)
+		w.mu.Lock()
+		w.reads = 0
+		w.mu.Unlock()
+		time.Sleep(time.Minute) // virtual
+		w.mu.Lock()
+		defer w.mu.Unlock()
+		if w.reads > 0 {
+			t.Errorf("started %v apart, the members have polled %d times", apart, w.reads)
+		}
+	})
+}
+
+func TestCarriedReadsDoNotDelayTheEndOfALeader(t *testing.T) {
+	t.Parallel()
+	inEachPhase(t, func(t *testing.T, w *world, apart time.Duration) {
+		t.Helper()
+		if late := w.lateBy(w.election(apart)[0]); late > renewalSlack {
+			t.Errorf("started %v apart, the lease has ended %v late", apart, late)
+		}
+	})
+}
+
+func TestOnlyACandidateThatNobodyAwaitsEndsUpToAHeartbeatLate(t *testing.T) {
+	t.Parallel()
+	inEachPhase(t, func(t *testing.T, w *world, apart time.Duration) {
+		t.Helper()
+		if late := w.lateBy(w.election(apart)[1]); late > member.beat {
+			t.Errorf("started %v apart, a candidate has ended %v late", apart, late)
+		}
+	})
+	for name, meet := range map[string]func(observer, victim process){
+		"a candidate of another election": func(observer, victim process) { observer.SawEntry(placeOf(victim, "y")) },
+		"a candidate of a program with other watches": func(observer, victim process) {
+			observer.SawEntry(placeOf(victim, "x"))
+			observer.addEager(1)
+		},
+	} {
+		inEachPhase(t, func(t *testing.T, w *world, apart time.Duration) {
+			t.Helper()
+			observer := w.start(member)
+			observer.Listed(store.Prefix(""), []store.Entry{placeOf(observer, "x")})
+			time.Sleep(apart) // virtual
+			victim := w.start(member)
+			meet(observer, victim)
+			time.Sleep(3 * member.ttl) // virtual
+			if late := w.lateBy(victim); late > renewalSlack+time.Millisecond {
+				t.Errorf("started %v apart, %s has ended %v late", apart, name, late)
+			}
+		})
+	}
+}
