@@ -178,8 +178,8 @@ func (c *crontab) on(day time.Time) bool {
 func (c *crontab) firstAfter(t, day time.Time) (first time.Time) {
 	_, offset := t.Zone()
 	back := setBack(t)
-	midnight := day.Sub(t) - time.Duration(offset)*time.Second // wall-clock time from t to the start of day
-	for hour := range 24 {
+	midnight := day.Sub(t) - time.Duration(offset)*time.Second               // wall-clock time from t to the start of day
+	for hour := max(int((-back-midnight)/time.Hour), 0); hour < 24; hour++ { // earlier hours have passed, and will not be repeated
 		for minute := 0; minute < 60 && c.hours&(1<<hour) != 0; minute++ {
 			since := time.Duration(hour)*time.Hour + time.Duration(minute)*time.Minute
 			left := midnight + since

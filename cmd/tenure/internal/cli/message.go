@@ -35,6 +35,9 @@ var repeats = []struct {
 
 // Message returns the text of an error, or a stored cause, without the names of Go packages and without repeated addresses.
 func Message(text string) string {
+	if !strings.Contains(text, ": ") { // every pattern needs that, and most lines of a log have none
+		return text
+	}
 	for _, r := range repeats {
 		text = r.part().ReplaceAllString(text, r.with)
 	}
