@@ -66,7 +66,9 @@ func TestTheReadOfAFlightFollowsTheLastAttemptOfItsWrite(t *testing.T) {
 	defer cancel()
 	var attempts int
 	var failure error
-	f := flight.Offer(ctx, func(ctx context.Context) { failure = st.look(ctx, firstRow(&attempts), "SELECT last_value FROM attempts") })
+	f := flight.Offer(ctx, func(ctx context.Context) {
+		failure = st.look(ctx, firstRow(&attempts), "SELECT last_value FROM attempts")
+	})
 	err := st.callLeading(f.Write(ctx), nothing, "DO 'BEGIN IF nextval(''attempts'') = 1 THEN RAISE deadlock_detected; END IF; END'")
 	if followed := f.Followed(err == nil); !followed || attempts != 2 {
 		t.Errorf("the read has followed: %v, after %d attempts: %v", followed, attempts, errors.Join(err, failure))

@@ -47,7 +47,7 @@ func (s *Store) carry(ctx context.Context, conn *pgx.Conn, read func(pgx.Rows) e
 	}, err
 }
 
-// receive reads the next result from the pipeline, and hands it to the waiting read r. After an error, r keeps waiting and sends its
+// receive reads the next result from the pipeline, and hands it to r. After an error, a read keeps waiting and sends its
 // statement itself. The argument committed says whether the main statement has succeeded.
 func (r *request) receive(conn *pgx.Conn, pipeline *pgconn.Pipeline, committed bool) {
 	var answer *pgconn.Result
@@ -55,7 +55,10 @@ func (r *request) receive(conn *pgx.Conn, pipeline *pgconn.Pipeline, committed b
 		answer = result.Read()
 		return answer.Err
 	})
-	if err == nil && answer != nil && (committed || r.pipeline == nil) {
+	if !r.readOnly {
+		r.failure = err
+	}
+	if follows := r.readOnly && r.pipeline != nil; err == nil && answer != nil && (committed || !follows) {
 		r.answer.Store(answer)
 		r.stopWaiting()
 	}

@@ -20,6 +20,7 @@ func (m *master) Close() error {
 	}
 	err := m.Client.Close()
 	m.batches.Close()
+	m.spare.Wait()
 	if m.lingering != nil {
 		m.lingering <- <-m.lingering // wait for the lingering request, if any; see linger.go
 	}

@@ -115,3 +115,19 @@ func TestOnlyACandidateThatNobodyAwaitsEndsUpToAHeartbeatLate(t *testing.T) {
 		})
 	}
 }
+
+func TestTheFirstListOfLeasesWaitsForANewMembersCommits(t *testing.T) {
+	t.Parallel()
+	inWorld(t, func(t *testing.T, w *world) {
+		t.Helper()
+		const trip = 200 * time.Millisecond
+		o := w.observer(false)
+		o.Renewed(Pulse{ID: o.NewID(), TTL: member.ttl, Written: time.Now().Add(-trip)})
+		if rows, _ := w.count(startTrips*trip - time.Millisecond); rows > 0 {
+			t.Error("the leases were listed during the start")
+		}
+		if rows, _ := w.count(trip); rows == 0 {
+			t.Error("the leases were not listed after the start")
+		}
+	})
+}
