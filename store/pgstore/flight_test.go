@@ -49,13 +49,13 @@ func openCounted(t *testing.T, url string, opts Options) (*Store, *atomic.Int64)
 func TestAHeartbeatTakesOneRoundTrip(t *testing.T) {
 	t.Parallel()
 	st, writes := openCounted(t, newDatabase(t), Options{})
-	heartbeats.Check(t, st, writes.Load, 1)
+	must(t, heartbeats.Check(t.Context(), st, writes.Load, 1))
 }
 
 func TestAHeartbeatTakesTwoRoundTripsBehindAPooler(t *testing.T) {
 	t.Parallel()
 	st, writes := openCounted(t, pooled(t), Options{})
-	heartbeats.Check(t, st, writes.Load, 2)
+	must(t, heartbeats.Check(t.Context(), st, writes.Load, 2))
 }
 
 func TestTheReadOfAFlightFollowsTheLastAttemptOfItsWrite(t *testing.T) {

@@ -26,7 +26,7 @@ func TestAHeartbeatTakesOneRoundTrip(t *testing.T) {
 	s, err := target{server: conf}.open(t.Context(), Options{Name: rand.Text(), AcceptDataLoss: true}, mustWrite)
 	testenv.Check(t, err)
 	testenv.CloseAtEnd(t, s)
-	heartbeats.Check(t, s, func() int64 { return int64(strings.Count(writes.String(), "\n")) }, 1)
+	testenv.Check(t, heartbeats.Check(t.Context(), s, func() int64 { return int64(strings.Count(writes.String(), "\n")) }, 1))
 }
 
 func TestOnlyAConfirmedWriteAnswersTheReadsBehindIt(t *testing.T) {

@@ -15,6 +15,9 @@
 //	failover.safetyKey       once; "verify"            the handle, in List       a run that the store has lost is repeated
 //	handlestate.joiningKey   a member, when it joins   the handle, in a read     a refused member may leave an empty store behind
 //	handlestate.requestKey   a member, when it joins   the handle, in Commit     a later member forgets the moves that this one saw
+//	flight.readKey           a join; a heartbeat       a driver, in List         the read takes a round trip of its own
+//	flight.writeKey          a join; a heartbeat       a driver, with a lease    the read takes a round trip of its own
+//	handlestate.beatKey      a heartbeat               a driver, in Renew        other members' pulses need requests of their own
 //	handlestate.pulsesKey    a leader's heartbeat      a driver, in List         the leader may hand over to a dead candidate
 //	retry.heartbeatKey       a heartbeat               HTTP drivers; regstore    a leader waits for Retry-After beyond its deadline
 //	retry.finalKey           a hand-over, a result     regstore                  the end of work waits for a long Retry-After

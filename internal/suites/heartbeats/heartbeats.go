@@ -4,12 +4,11 @@ package heartbeats
 import (
 	"context"
 	"errors"
-	"testing"
+	"fmt"
 	"time"
 
 	"github.com/tenure-go/tenure/internal/storectx/flight"
 	"github.com/tenure-go/tenure/internal/storectx/handlestate"
-	"github.com/tenure-go/tenure/internal/testenv"
 	"github.com/tenure-go/tenure/store"
 )
 
@@ -38,40 +37,51 @@ func beat(ctx context.Context, st store.Store, id store.LeaseID, others ...store
 
 // Check checks the results of heartbeats, and that one takes the given number of round trips. The function sent returns how many messages
 // st has sent so far.
-func Check(t *testing.T, st store.Store, sent func() int64, trips int64) {
-	t.Helper()
-	ctx := t.Context()
+func Check(ctx context.Context, st store.Store, sent func() int64, trips int64) error {
 	st = store.Sub(st, "app/") // a wrapper that changes queries and their results
 	own, err := st.Grant(ctx, time.Hour)
-	testenv.Check(t, err)
+	if err != nil {
+		return err
+	}
 	other, err := st.Grant(ctx, time.Hour)
-	testenv.Check(t, err)
+	if err != nil {
+		return err
+	}
 	const absent store.LeaseID = 1
 	last, fewest := "", int64(-1)
 	for i := 0; i < 2 || fewest != trips && i < 20; i++ { // the store's own reads and logins may fall into a heartbeat
 		_, err := st.Renew(ctx, other.ID)
-		testenv.Check(t, err)
+		if err != nil {
+			return err
+		}
 		written, err := st.Commit(ctx, store.Tx{Then: []store.Op{store.Put("k", nil, store.NoLease)}})
-		testenv.Check(t, err)
+		if err != nil {
+			return err
+		}
 		before := sent()
 		r, err := beat(ctx, st, own.ID, other.ID, absent)
-		testenv.Check(t, err)
+		if err != nil {
+			return err
+		}
 		if took := sent() - before; fewest < 0 || took < fewest {
 			fewest = took
 		}
 		if e := r.listing.Entry("k"); e == nil || e.Modified != written.Revision {
-			t.Fatalf("after revision %d, the heartbeat has read %+v", written.Revision, r.listing)
+			return fmt.Errorf("after revision %d, the heartbeat has read %+v", written.Revision, r.listing)
 		}
 		if len(r.pulses) != 1 || r.pulses[other.ID].Mark == last {
-			t.Fatalf("after the pulse %q and a renewal, the heartbeat has read %+v", last, r.pulses)
+			return fmt.Errorf("after the pulse %q and a renewal, the heartbeat has read %+v", last, r.pulses)
 		}
 		last = r.pulses[other.ID].Mark
 	}
 	if fewest != trips {
-		t.Errorf("a heartbeat takes %d round trips, want %d", fewest, trips)
+		return fmt.Errorf("a heartbeat takes %d round trips, want %d", fewest, trips)
 	}
-	testenv.Check(t, st.Revoke(ctx, own.ID))
+	if err := st.Revoke(ctx, own.ID); err != nil {
+		return err
+	}
 	if _, err := beat(ctx, st, own.ID, other.ID); !errors.Is(err, store.ErrLeaseNotFound) {
-		t.Errorf("the heartbeat of a revoked lease has returned %v", err)
+		return fmt.Errorf("the heartbeat of a revoked lease has returned %q", fmt.Sprint(err))
 	}
+	return nil
 }
