@@ -25,7 +25,8 @@ const valueVariable = "@tenure_value"
 func (r *registers) tryCompound(ctx context.Context, c *conn, write string) error {
 	if c.annotates() {
 		_, err := c.ExecContext(ctx, compound(nil, write))
-		if r.takesCompound = err == nil; !unsupported(err) {
+		r.takesCompound = err == nil
+		if !unsupported(err) {
 			return err
 		}
 	}
