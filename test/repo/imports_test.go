@@ -74,7 +74,7 @@ var directions = []struct {
 	{unit: "store/etcdstore", may: []string{"store", "store/internal", "store/storeurl", "internal/secrets/credentials", "internal/election/errclass", "internal/host/smallfile", "internal/secrets/redact", "internal/storectx/lazywatch", "internal/storectx/renewal", "internal/concurrency/retry", "internal/concurrency/batch", "internal/concurrency/coldstart"},
 		tests: []string{"store/memstore", "store/storetest", "store/faultstore", "internal/storectx/handlestate", "internal/format/keyspace", "internal/suites", ".", "cluster", "fence", "once", "shard", "tenuretest"},
 		why:   "like other drivers: drivers import store, store/regstore and store/storeurl only; and a heartbeat's read confirms its renewals"},
-	{unit: "store/regstore", may: []string{"store", "store/internal", "internal/concurrency/retry", "internal/storectx/flight", "internal/format/capacity"},
+	{unit: "store/regstore", may: []string{"store", "store/internal", "internal/concurrency/retry", "internal/storectx/flight", "internal/storectx/lazywatch", "internal/format/capacity"},
 		tests: []string{"store/memstore", "store/storetest", "store/faultstore", "internal/suites", ".", "cluster", "fence", "once", "tenuretest"},
 		why:   "regstore stands above its drivers, and asks internal/format/capacity what stays in a full book"},
 	{unit: "internal/format/capacity", may: []string{"store", "internal/format/history", "internal/format/keyspace"},
