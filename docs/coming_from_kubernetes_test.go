@@ -158,6 +158,7 @@ func Example_slowRenewal() {
 	}
 	defer m.Close()
 
+	<-rounds // the requests that opened the session
 	r := <-rounds
 	fmt.Println("answered late:", r.info.Took >= late)
 	fmt.Println("and left is less than the TTL by as much:", r.left <= ttl-r.info.Took)

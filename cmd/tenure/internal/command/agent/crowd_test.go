@@ -28,7 +28,7 @@ func TestAProgramThatStopsBeginsAllDueJobsOfALongQueue(t *testing.T) {
 	// The race detector crashes if two threads fire timers of one bubble at once (go.dev/issue/78156). This crowd makes that likely.
 	defer runtime.GOMAXPROCS(runtime.GOMAXPROCS(1))
 	runWorld(t, func(w *world) {
-		const jobs = 140
+		const jobs = 200
 		a, began := w.agent(), time.Now()
 		a.program.keepsAgent.Store(true)
 		a.program.signalled.Store(&began)
