@@ -7,12 +7,12 @@ import (
 	"github.com/tenure-go/tenure/internal/testenv/storeenv"
 )
 
-// idleBudgets has the most requests that one of three idle members may send in a minute, with the default options. Its heartbeats are 60.
+// idleBudgets has the most requests that one of three idle members may send in a minute, with the default options.
 var idleBudgets = map[storeenv.Kind]float64{
 	storeenv.SQLite:    65,
 	storeenv.Etcd:      118,
-	storeenv.Postgres:  145,
-	storeenv.RedisFull: 150,
+	storeenv.Postgres:  80,
+	storeenv.RedisFull: 90,
 	storeenv.Redis:     155,
 	storeenv.NATS:      190,
 	storeenv.Consul:    145,

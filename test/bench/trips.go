@@ -50,17 +50,17 @@ var budgets = []struct {
 	budget
 }{
 	{plainLock, budget{}},
-	{runStart, budget{16, 13, 28, 12}},
+	{runStart, budget{7, 7, 12, 6}},
 	{runExit, budget{5, 4, 7, 4}},
 	{runHandOver, budget{2, 2, 0, 2}}, // members poll MySQL
-	{onceStart, budget{14, 18, 35, 15}},
+	{onceStart, budget{9, 9, 18, 8}},
 	{onceExit, budget{9, 5, 10, 5}},
 	{onceDone, budget{7, 6, 14, 5}},
-	{cronStart, budget{6, 6, 7, 6}},
+	{cronStart, budget{3, 3, 7, 3}},
 	{showLeader, budget{8, 6, 12, 4}},
 	{showStatus, budget{15, 12, 19, 10}},
 	{showJobs, budget{8, 6, 11, 5}},
-	{openStore, budget{6, 5, 13, 4}},
+	{openStore, budget{4, 4, 8, 3}},
 	{oneHeartbeat, budget{2, 2, 2, 2}},
 	{tryStart, budget{3, 3, 4, 3}},
 	{tryEnd, budget{2, 2, 2, 2}},
