@@ -166,6 +166,7 @@ func (s raceScript) play(t *testing.T, blind bool) (outcome string) {
 			if i > s.past {
 				own.meanwhile.Store(new(func() {
 					for _, name := range s.events {
+						pass(time.Millisecond) // on a tie of two events' times, a rival's own outcome would depend on a race
 						raceEvents[name](r)
 					}
 				}))
