@@ -133,3 +133,18 @@ func TestOpenWaitsForLockedTablesAfterTheLogin(t *testing.T) {
 		t.Errorf("got %v, want the refusal of format 2", err)
 	}
 }
+
+func TestAReaderOpensOverTheProgramsPool(t *testing.T) {
+	t.Parallel()
+	url := newDatabase(t)
+	put(t, open(t, url, Options{}), "k")
+	pool, err := pgxpool.New(t.Context(), url)
+	testenv.Check(t, err)
+	defer pool.Close()
+	s, err := New(t.Context(), pool, Options{ReadOnly: true})
+	testenv.Check(t, err)
+	defer s.Close()
+	if l, err := s.List(t.Context(), store.Keys("k")); err != nil || len(l.Entries) != 1 {
+		t.Errorf("got %v and %v, want the key", l, err)
+	}
+}
