@@ -25,8 +25,6 @@ func TestTheLogIsCheckedRarelyOnlyWhileAllWatchesHaveAHeartbeat(t *testing.T) {
 	}
 	m, err := tenure.Join(t.Context(), st, tenure.Options{ID: "m"})
 	testenv.Check(t, err)
-	_, err = m.Campaign(t.Context(), "x", tenure.CampaignOptions{}) // a member without an election watches nothing
-	testenv.Check(t, err)
 	blocks("a member blocks for long", 1, lazyBlockTime)
 
 	var watching sync.WaitGroup

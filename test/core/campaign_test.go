@@ -188,14 +188,13 @@ func TestOnlyTheFirstInLineWatchTheSeats(t *testing.T) {
 		var line []*queued
 		for i := range 12 {
 			nodes = append(nodes, w.join(fmt.Sprint("candidate ", i)))
-			w.pass(time.Millisecond) // it has its heartbeats before those of the next
+			w.pass(time.Millisecond) // it watches its own terms, and has its heartbeats before those of the next
 			line = append(line, nodes[i].queue("x", 0))
 		}
 		w.pass(ttl)
-		far := len(nodes) - first
 		mustWatch := func(n int) {
 			t.Helper()
-			if got := calls(nodes).Watch - far; got != 2*n { // the others watch their own terms
+			if got := calls(nodes).Watch - len(nodes); got != 2*n { // each member also watches its own terms
 				t.Errorf("%d watches of the seats and of what operators want, want 2 each for %d", got, n)
 			}
 		}
@@ -205,7 +204,7 @@ func TestOnlyTheFirstInLineWatchTheSeats(t *testing.T) {
 		w.must(l.Resign(t.Context()))
 		line[1].leads()
 		w.pass(2 * round)
-		watch := calls(nodes).Watch - far
+		watch := calls(nodes).Watch - len(nodes)
 		if watch < 2*(first+1) || watch > 2*(first+3) {
 			t.Errorf("%d watches of the seats and of what operators want", watch)
 		}

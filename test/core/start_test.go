@@ -148,3 +148,13 @@ func TestASlowLinkAddsNoRoundTrip(t *testing.T) {
 		same(t, "the term's cause", l.Cause(), nil)
 	})
 }
+
+// A store learns of new leases through a watch. Without one, it would time the lease of a young member late.
+func TestAMemberWithoutElectionsHasAWatch(t *testing.T) {
+	bubble(t, func(t *testing.T, w *world) {
+		n := w.distant()
+		w.must(n.join(tenure.Options{ID: "a"}))
+		w.pass(3 * trip)
+		same(t, "watches", n.st.Calls().Watch, 1)
+	})
+}
