@@ -147,7 +147,7 @@ func (s leases) End(ctx context.Context, p expiry.Pulse) (ended bool, err error)
 func (s *Store) noteLeases(changes ...store.Changes) {
 	for _, ch := range changes {
 		for _, ev := range ch.Events {
-			s.observer.SawEntry(ev.Entry)
+			s.observer.Saw(store.Lease{ID: ev.Entry.Lease})
 		}
 	}
 }

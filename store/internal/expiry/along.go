@@ -12,16 +12,11 @@ import (
 // Polling the pulses of other members costs as many requests as a member's own heartbeats. If a renewal can read pulses in the same request,
 // it "carries" those reads. A carried read counts like any other, so the polling loop only sends what the heartbeats leave undone.
 //
-//	the lease                                    what the loop still sends
-//	a fellow candidate's, which nobody awaits    a read if a heartbeat is missing, and the read when the TTL runs out
-//	any other                                    also the read just after each renewal, unless a heartbeat has found that renewal first
+// The loop still reads a lease just after each expected renewal, unless a heartbeat has found that renewal first. So the observer suggests to
+// a candidate that its heartbeats directly follow those of its leader. The leases of other candidates need the timed read too: any of them
+// may be handed the seat, or hold a shard.
 //
-// So a candidate whose heartbeats directly follow those of its leader sends nothing else. The observer suggests that time to it.
-//
-// Invariants:
-//
-//   - A carried read that finds no new pulse does not postpone a read that is aimed at the next renewal.
-//   - Only a lease that nobody is known to wait for is timed by heartbeats alone, and so may end up to one heartbeat interval late.
+// A carried read that finds no new pulse does not postpone a read that is aimed at the next renewal.
 
 // followAfter is how long after the renewal of an awaited lease a heartbeat should be sent, so that its reply precedes the timed read.
 const followAfter = renewalSlack / 2
@@ -91,16 +86,3 @@ func (o *Observer) noteCarried(ids []store.LeaseID, pulses []Pulse, sent time.Ti
 
 // isCarried reports whether a heartbeat is about to read l again.
 func (l *lease) isCarried(now time.Time) bool { return now.Sub(l.carried) < l.beat+renewalSlack }
-
-// leavesToHeartbeats reports whether l needs no reads between the heartbeats. Leases are observed on behalf of all members, so it is not
-// enough that our own user doesn't list this one: the holders of shards, for example, wait for each other through watches. But a fellow
-// candidate runs the same program as we do, so we would have such a watch, too. The caller holds o.mu.
-func (o *Observer) leavesToHeartbeats(l *lease, now time.Time) bool {
-	return l.fellow && o.eager == 0 && !l.recent(l.wanted, now) && l.isCarried(now) && l.beat <= l.TTL/3
-}
-
-func (o *Observer) addEager(n int) {
-	o.mu.Lock()
-	defer o.mu.Unlock()
-	o.eager += n
-}

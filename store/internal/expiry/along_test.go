@@ -26,7 +26,7 @@ func (w *world) election(apart time.Duration) (all []process) {
 		all = append(all, p)
 		for _, other := range all {
 			p.Listed(store.Prefix(""), []store.Entry{placeOf(other, "x")})
-			other.SawEntry(placeOf(p, "x"))
+			other.Saw(store.Lease{ID: p.ids[0]})
 		}
 		time.Sleep(apart) // virtual
 	}
@@ -59,7 +59,7 @@ func inEachPhase(t *testing.T, test func(t *testing.T, w *world, apart time.Dura
 	}
 }
 
-func TestTheHeartbeatsOfAnElectionLeaveNothingToPoll(t *testing.T) {
+func TestTheHeartbeatsOfAnElectionLeaveOnlyTheCandidatesToPoll(t *testing.T) {
 	t.Parallel()
 	inEachPhase(t, func(t *testing.T, w *world, apart time.Duration) {
 		t.Helper()
@@ -70,47 +70,20 @@ func TestTheHeartbeatsOfAnElectionLeaveNothingToPoll(t *testing.T) {
 		time.Sleep(time.Minute) // virtual
 		w.mu.Lock()
 		defer w.mu.Unlock()
-		if w.reads > 0 {
-			t.Errorf("started %v apart, the members have polled %d times", apart, w.reads)
+		if most := 2 * (int(time.Minute/member.beat) + 1); w.reads > most {
+			t.Errorf("started %v apart, the members have polled %d times, want at most %d", apart, w.reads, most)
 		}
 	})
 }
 
-func TestCarriedReadsDoNotDelayTheEndOfALeader(t *testing.T) {
+// A candidate may be handed the seat just before or after it dies, so its lease must end as punctually as the leader's.
+func TestCarriedReadsDoNotDelayTheEndOfALease(t *testing.T) {
 	t.Parallel()
-	inEachPhase(t, func(t *testing.T, w *world, apart time.Duration) {
-		t.Helper()
-		if late := w.lateBy(w.election(apart)[0]); late > renewalSlack {
-			t.Errorf("started %v apart, the lease has ended %v late", apart, late)
-		}
-	})
-}
-
-func TestOnlyACandidateThatNobodyAwaitsEndsUpToAHeartbeatLate(t *testing.T) {
-	t.Parallel()
-	inEachPhase(t, func(t *testing.T, w *world, apart time.Duration) {
-		t.Helper()
-		if late := w.lateBy(w.election(apart)[1]); late > member.beat {
-			t.Errorf("started %v apart, a candidate has ended %v late", apart, late)
-		}
-	})
-	for name, meet := range map[string]func(observer, victim process){
-		"a candidate of another election": func(observer, victim process) { observer.SawEntry(placeOf(victim, "y")) },
-		"a candidate of a program with other watches": func(observer, victim process) {
-			observer.SawEntry(placeOf(victim, "x"))
-			observer.addEager(1)
-		},
-	} {
+	for victim := range 3 {
 		inEachPhase(t, func(t *testing.T, w *world, apart time.Duration) {
 			t.Helper()
-			observer := w.start(member)
-			observer.Listed(store.Prefix(""), []store.Entry{placeOf(observer, "x")})
-			time.Sleep(apart) // virtual
-			victim := w.start(member)
-			meet(observer, victim)
-			time.Sleep(3 * member.ttl) // virtual
-			if late := w.lateBy(victim); late > renewalSlack+time.Millisecond {
-				t.Errorf("started %v apart, %s has ended %v late", apart, name, late)
+			if late := w.lateBy(w.election(apart)[victim]); late > renewalSlack+time.Millisecond {
+				t.Errorf("started %v apart, the lease of member %d has ended %v late", apart, victim, late)
 			}
 		})
 	}

@@ -197,9 +197,6 @@ func (o *Observer) note(ids []store.LeaseID, pulses []Pulse, sent time.Time) map
 		if due := p.Written.Add(l.pace); l.timed && l.pace > 0 && due.After(sent) && due.Add(renewalSlack).Before(l.next) {
 			l.next = due.Add(renewalSlack)
 		}
-		if o.leavesToHeartbeats(l, arrived) {
-			l.next, l.timed = l.carried.Add(l.beat+renewalSlack), false
-		}
 		// Poll exactly when the TTL runs out, rather than after that or just before it.
 		if end := l.since.Add(p.TTL); end.Before(l.next.Add(p.TTL / (2 * readsPerTTL))) {
 			l.next = end
