@@ -49,8 +49,6 @@ type historyWriter struct {
 
 	recovery time.Time   // after a lost term, giveWay may delay writes until this time
 	slow     atomic.Bool // the last commit of this session was slow
-
-	notBefore atomic.Pointer[<-chan struct{}] // see delay
 }
 
 // pendingTerms are the terms of an election that are still to be written.
@@ -125,13 +123,6 @@ func (h *historyWriter) deposed(l *Leadership, cause error) {
 	}
 }
 
-// delay puts off all writes until the channel is closed, or until Close.
-func (h *historyWriter) delay(until <-chan struct{}) {
-	if h != nil {
-		h.notBefore.Store(&until)
-	}
-}
-
 // run writes histories until the channel named over is closed and nothing is left to write. It delays Close by at most cleanupTimeout, the
 // same limit as for revoking the session. Terms that are still unwritten by then are dropped.
 func (h *historyWriter) run(over <-chan struct{}) {
@@ -156,12 +147,6 @@ func (h *historyWriter) run(over <-chan struct{}) {
 
 // writeNext writes the histories at the head of the queue. It returns false if any of them must be retried.
 func (h *historyWriter) writeNext(ctx context.Context) bool {
-	if until := h.notBefore.Swap(nil); until != nil {
-		select {
-		case <-*until:
-		case <-h.m.ctx.Done():
-		}
-	}
 	n := 1
 	if h.small {
 		n = min(len(h.queue), historiesAtOnce)

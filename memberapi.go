@@ -37,7 +37,7 @@ func init() { //nolint:gochecknoinits // package memberapi cannot import this on
 func (m *Member) parts() memberapi.Member {
 	return memberapi.Member{
 		Store: m.st, Endpoint: m.opts.Endpoint, TTL: m.opts.TTL, Notify: m.notify, Trouble: m.trouble,
-		Heartbeat: m.opts.round(m.opts.TTL), WithoutStore: m.withoutStore, DelayHistory: m.history.delay,
+		Heartbeat: m.opts.round(m.opts.TTL), WithoutStore: m.withoutStore,
 		Warn: m.logWarning, PanicLog: m.panicLog, Absence: m.absence, Detach: m.detach,
 		SetUnhealthy: m.setUnhealthy, WatchHealth: m.watchHealth, HealthLimit: m.healthLimit(), CheckFirstHealth: m.checkFirstHealth,
 		Late: late.Work{Limits: m.opts.lossLimits(), Warn: m.logWarning, Logger: m.opts.Logger, Member: m.opts.ID},

@@ -63,9 +63,6 @@ func (t *turn) take(ctx context.Context, term tenure.Term) error {
 			return err
 		}
 		if err := t.step(ctx, js); !errors.Is(err, errChanged) {
-			if err == nil && t.last.State == Done && t.last.Token == term.Token() {
-				t.env.awaitRush(ctx)
-			}
 			return err
 		}
 	}

@@ -33,8 +33,7 @@ import (
 // scheduler_time.go chooses the times to run, scheduler_reconcile.go names and retires jobs, and scheduler_restore.go and
 // scheduler_vouch.go recover from a store that lost data. scheduler_census.go, scheduler_fleet.go and scheduler_runs.go keep a replica from
 // reading other services' jobs. scheduler_succession.go links renamed jobs, and scheduler_stop.go starts the jobs that were already due at
-// shutdown. scheduler_inorder.go and scheduler_ledgers.go handle Task.InOrder. scheduler_ahead.go and scheduler_rush.go make jobs start
-// sooner.
+// shutdown. scheduler_inorder.go and scheduler_ledgers.go handle Task.InOrder, and scheduler_ahead.go reads jobs before their time.
 
 // maxAuditReads limits how many of a scheduler's checks for missed times read the store concurrently.
 const maxAuditReads = 2
@@ -53,8 +52,6 @@ type replica struct {
 	watches           sync.WaitGroup // the watch goroutines that reconcileLoop starts
 	member            *tenure.Member // set before the first task table is published
 	runs              sync.Map       // job name to *taskCall, for the jobs running on this replica
-
-	rush atomic.Pointer[rush] // the latest rush, or nil
 
 	detached atomic.Int64  // number of runs whose work has outlived their term
 	idle     chan struct{} // closed when startCalls has returned
