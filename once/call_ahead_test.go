@@ -11,6 +11,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/tenure-go/tenure"
 	"github.com/tenure-go/tenure/internal/format/keyspace"
 	"github.com/tenure-go/tenure/once"
 	"github.com/tenure-go/tenure/store"
@@ -161,5 +162,56 @@ func TestAReadAheadDoesNotHideALostRun(t *testing.T) {
 			t.Errorf("got %v, want a call that waits in doubt", err)
 		}
 		j.expect(t, "rival")
+	})
+}
+
+// countRecordLists counts a host's reads of all records of a job.
+func countRecordLists(st *faultstore.Store) *atomic.Int64 {
+	var n atomic.Int64
+	st.Inject(faultstore.Fault{Kind: faultstore.Delay, Ops: faultstore.OpList, Match: func(c faultstore.Call) bool {
+		if slices.ContainsFunc(c.Query.Prefixes, func(p string) bool { return strings.HasPrefix(p, keyspace.DataPrefix+keyspace.JobRuns) }) {
+			n.Add(1)
+		}
+		return false
+	}})
+	return &n
+}
+
+func TestAHostThatLosesDoesNotReadTheJobsRecords(t *testing.T) {
+	bubble(t, func(t *testing.T, a, b, _ *host) {
+		a.opts.Host, b.opts.Host = "a", "b"
+		work := func(context.Context, once.Run) error { pass(time.Second); return nil }
+		_, err := a.do(t.Context(), work)
+		noError(t, err)
+		pass(time.Hour)
+		lists := countRecordLists(b.Store)
+		a.Inject(faultstore.Fault{Kind: faultstore.Delay, Delay: time.Millisecond})
+		b.Inject(faultstore.Fault{Kind: faultstore.Delay, Ops: faultstore.OpCommit, Delay: 100 * time.Millisecond})
+		var calls sync.WaitGroup
+		for _, h := range []*host{a, b} {
+			calls.Go(func() {
+				if r, err := h.do(t.Context(), work); err != nil || r.Host != a.opts.Host {
+					t.Errorf("got %+v and %v, want a run on the first host", r, err)
+				}
+			})
+		}
+		calls.Wait()
+		if grants := b.Calls().Grant; grants != 1 || lists.Load() != 0 {
+			t.Errorf("the loser has joined %d times, and listed the records %d times", grants, lists.Load())
+		}
+	})
+}
+
+func TestAPausedJobsRecordsAreNotReadAheadEachTime(t *testing.T) {
+	inFleet(t, func(t *testing.T, f *fleet) {
+		a := f.start("a", false, "job")
+		until(t, "30m")
+		noError(t, tenure.NewView(a.st, "job").Pause(t.Context(), tenure.Reason{}))
+		until(t, "1h30m")
+		lists := countRecordLists(a.st)
+		until(t, "1h59m59.999s")
+		if n := lists.Load(); n != 0 {
+			t.Errorf("the records were listed %d times", n)
+		}
 	})
 }

@@ -16,7 +16,7 @@ import (
 // Invariants:
 //
 //   - Nothing is written before the scheduled time.
-//   - A job is read ahead at most once for each time, and only by the replica that ranks first for it. So no read is added.
+//   - A job is read ahead at most once for each time, and only by the replica that ranks first for it.
 //   - A read is dropped if it shows a record, a leader, a candidate or an order. The call then polls as usual.
 
 const (
@@ -71,13 +71,14 @@ func (r *replica) mayReadAhead(job string) bool {
 }
 
 // readJobs reads jobs in one request, and leaves each result in the job's entry. It reads all of a job's records only if no other job is
-// due: with few records, the commits of the other jobs would void the read, and with many, it would be costly to check.
+// due: with few records, the commits of the other jobs would void the read, and with many, it would be costly to check. Nor does it read them
+// if the last read was dropped, because a pause or a drain usually covers many times.
 func (r *replica) readJobs(jobs []progress, entries []*entry, orders *recordOrders, alone bool) error {
 	queries := make([]store.Query, len(jobs))
 	for i := range jobs {
 		p := &jobs[i]
 		q := store.Keys(p.stateKeys()...)
-		if order := orders.peek(p.job); order != nil || alone {
+		if order := orders.peek(p.job); order != nil || alone && !entries[i].blocked.Load() {
 			q = p.turnQuery(order)
 		}
 		queries[i] = p.aheadQuery(q)
@@ -93,7 +94,9 @@ func (r *replica) readJobs(jobs []progress, entries []*entry, orders *recordOrde
 		p, read := &jobs[i], memberapi.Read{Query: q, Listing: protocol.SubListing(&listings[i], q), Sent: sent}
 		obstacles := append(p.drainKeys(), p.key(), keyspace.GroupKey(p.job))
 		blocked := slices.ContainsFunc(obstacles, func(key string) bool { return read.Listing.Entry(key) != nil })
-		if !blocked && read.EmptyAt(p.job, r.opts.Member.ID) != 0 {
+		blocked = blocked || read.EmptyAt(p.job, r.opts.Member.ID) == 0
+		entries[i].blocked.Store(blocked)
+		if !blocked {
 			entries[i].ahead.Store(&jobAhead{read, p.at})
 		}
 	}
