@@ -93,11 +93,11 @@ func TestACampaignUsesTheCallersReadOnce(t *testing.T) {
 		l, err := w.st.List(t.Context(), protocol.LookQuery("x"))
 		w.must(err)
 		ctx := memberapi.WithLook(t.Context(), memberapi.Read{Query: protocol.LookQuery("x"), Listing: l})
-		for _, trips := range []time.Duration{1, 2} {
+		for _, want := range []time.Duration{trip, 2 * trip} {
 			began := time.Now()
 			term, err := n.Campaign(ctx, "x", tenure.CampaignOptions{})
 			w.must(err)
-			same(t, "the time until the term", time.Since(began), trips*trip)
+			same(t, "the time until the term", time.Since(began), want)
 			w.must(term.Resign(ctx))
 		}
 	})
