@@ -25,6 +25,8 @@ import (
 //   - A new job has its predecessor's pause before its first call, and no run begins while a version is paused.
 //   - A pause that was lost or deleted has no tombstone, so it never lifts another.
 //   - A replica that lifts a pause copies the operator's tombstone. A new one would also cover a pause that the operator has given since.
+//   - A copy is as old as its original. Otherwise a copy that was made just after the operator lifted the pause under a third name would
+//     count as a new order, and pause all names again.
 
 // sharePauses writes the pauses that the scan shows to be missing, and lifts those that an operator has lifted under another name.
 func (g *reconciler) sharePauses(ctx context.Context, s *scan) error {
@@ -65,8 +67,9 @@ func (g *reconciler) sharePause(ctx context.Context, job, other string, mutual b
 		if !keyspace.IsOperatorOrder(pause) || l.Entry(missing) != nil {
 			return nil, nil
 		}
-		ops := []store.Op{store.Put(missing, pause.Value, store.NoLease)}
-		if lifted := keyspace.DecodeLifted(l.Entry(keyspace.LiftedKey)); lifted.Covers(missing, pause.Modified) {
+		value, given := copyOfPause(pause)
+		ops := []store.Op{store.Put(missing, value, store.NoLease)}
+		if lifted := keyspace.DecodeLifted(l.Entry(keyspace.LiftedKey)); lifted.Covers(missing, given) {
 			lifted.Copy(missing, pause.Key)
 			ops = []store.Op{store.Delete(pause.Key), store.Put(keyspace.LiftedKey, keyspace.Encode(lifted), store.NoLease)}
 		}
@@ -80,6 +83,18 @@ func (g *reconciler) sharePause(ctx context.Context, job, other string, mutual b
 		g.warn(job, fmt.Errorf(`the job is paused, because it does the work of the paused job %q; to run it, use "tenure unpause"`, other))
 	}
 	return err
+}
+
+// copyOfPause returns the value for a copy of the pause, and the revision at which an operator gave the order.
+func copyOfPause(pause *store.Entry) (value []byte, given store.Revision) {
+	c, err := keyspace.DecodeControl(pause.Value)
+	if err != nil {
+		return pause.Value, pause.Modified
+	}
+	if c.CopyOf == 0 || c.CopyOf > pause.Modified || pause.Modified != pause.Created { // no copy, moved from another store, or given again
+		c.CopyOf = pause.Modified
+	}
+	return keyspace.Encode(c), c.CopyOf
 }
 
 // watchOrders shows the store's handle every pause and drain, so that it can restore them after a loss. An idle replica doesn't poll them.

@@ -83,6 +83,8 @@ type Control struct {
 	Host string `json:"host,omitempty"`
 	// Since is when an operator first issued this pause or drain, by the operator's clock. A stored order may omit it.
 	Since time.Time `json:"since,omitzero"`
+	// CopyOf is the revision of the operator's order, if a scheduler has copied this pause from another name of the same job.
+	CopyOf store.Revision `json:"copy_of,omitempty"`
 }
 
 // NewControl returns a Control in the current format.
