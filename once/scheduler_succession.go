@@ -33,6 +33,7 @@ import (
 // Invariants:
 //
 //   - A link is committed before the predecessor's retirement, which deletes its schedule, and before the new job's first call.
+//   - A job also follows its predecessor's own predecessors, and its other live successors.
 //   - Release 0.11.0 stores no links. So an existing job without live versions also looks for them among the jobs of live replicas.
 
 // lineage is what a reconciliation has found out about the other names of one task's job.
@@ -220,6 +221,7 @@ func (g *reconciler) findPredecessors(s *scan, job string, l *lineage, absentees
 		linked := likeness > sameTimes && g.opts.Scope != ""
 		if linked {
 			follows = append(append(follows, a.name), a.origin.Follows...) // an even older replica may still be running
+			follows = append(follows, otherSuccessors(a, absentees)...)
 		}
 		if isNew && linked && hasSameTimes(a) {
 			l.since = later(l.since, a.spec.Since)
@@ -239,6 +241,21 @@ func (g *reconciler) findPredecessors(s *scan, job string, l *lineage, absentees
 	}
 	slices.SortStableFunc(l.Follows, func(a, b string) int { return compareRecency(s.stored[a], s.stored[b]) })
 	l.Follows = l.Follows[:min(len(l.Follows), maxVersions)]
+}
+
+// otherSuccessors returns the live jobs that also replace a. If two rollouts overlap, these are versions of the new job too. It omits the
+// halves of a split line, because the new job may be a version of only one of them.
+func otherSuccessors(a absentee, absentees []absentee) (names []string) {
+	successors := slices.DeleteFunc(slices.Clone(absentees), func(o absentee) bool { return !slices.Contains(o.origin.Follows, a.name) })
+	for _, o := range successors {
+		isHalf := slices.ContainsFunc(successors, func(half absentee) bool {
+			return half.name != o.name && slices.ContainsFunc(o.holders, func(p peer) bool { return p.has(half.name) })
+		})
+		if o.holders != nil && !isHalf {
+			names = append(names, o.name)
+		}
+	}
+	return names
 }
 
 // compareRecency sorts live jobs first, followed by those that retired last.
