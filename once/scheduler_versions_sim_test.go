@@ -71,15 +71,29 @@ type deployedHost struct {
 func TestRandomRolloutsRunEachTimeOnce(t *testing.T) {
 	round.Also(t, "simulations")
 	t.Parallel()
-	seeds.Each(t, seeds.Count(round.Size(8, 200)), func(t *testing.T, seed uint64) {
-		t.Parallel()
-		synctest.Test(t, func(t *testing.T) {
-			d := &deployment{
-				t: t, random: rand.New(rand.NewPCG(seed, 1)), st: memstore.New(), work: map[taskMinute][]*startedWork{}, working: map[string]int{},
-				excused: map[time.Time]bool{}, long: map[time.Time]bool{},
-			}
-			d.run(25)
-		})
+	seeds.Each(t, seeds.Count(round.Size(8, 200)), deploy)
+}
+
+// These situations need three versions of a line at a time, which few random schedules have.
+func TestOverlappingRollouts(t *testing.T) {
+	t.Parallel()
+	for name, seed := range map[string]uint64{
+		"a pause is copied while it is lifted under a third name": 240702432,
+		"two versions replace the same one":                       240702533,
+		"a call waits for a paused version that is dropped":       240702409,
+	} {
+		t.Run(name, func(t *testing.T) { deploy(t, seed) })
+	}
+}
+
+func deploy(t *testing.T, seed uint64) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		d := &deployment{
+			t: t, random: rand.New(rand.NewPCG(seed, 1)), st: memstore.New(), work: map[taskMinute][]*startedWork{}, working: map[string]int{},
+			excused: map[time.Time]bool{}, long: map[time.Time]bool{},
+		}
+		d.run(25)
 	})
 }
 
