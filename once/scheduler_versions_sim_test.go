@@ -62,9 +62,10 @@ type startedWork struct {
 
 type deployedHost struct {
 	*once.Scheduler
-	st         *faultstore.Store
-	stop, kill context.CancelFunc
-	alive      context.Context
+	st          *faultstore.Store
+	stop, kill  context.CancelFunc
+	alive       context.Context
+	lostReplies []func() // each removes a fault
 }
 
 // TestRandomRolloutsRunEachTimeOnce rolls releases out and back, kills and cuts off replicas, and pauses the job under any of its names.
@@ -133,6 +134,9 @@ func (d *deployment) disturb(minute time.Time) {
 	case 2, 3:
 		noError(d.t, h.Set(d.tasks(h, release)))
 	case 4:
+		for _, heal := range h.lostReplies { // such a fault would let a commit pass the partition
+			heal()
+		}
 		h.st.Inject(partition)
 		h.kill()
 		h.stop()
@@ -142,7 +146,7 @@ func (d *deployment) disturb(minute time.Time) {
 		time.AfterFunc(70*time.Second, h.st.Inject(partition))
 		d.excuse(minute, 3)
 	case 6:
-		h.st.Inject(faultstore.Fault{Kind: faultstore.LoseReply, Ops: faultstore.OpCommit, Count: 2})
+		h.lostReplies = append(h.lostReplies, h.st.Inject(faultstore.Fault{Kind: faultstore.LoseReply, Ops: faultstore.OpCommit, Count: 2}))
 	case 7:
 		d.pause(minute)
 	}
