@@ -2,6 +2,8 @@ package natsstore
 
 import (
 	"context"
+	"errors"
+	"sync"
 	"time"
 
 	"github.com/nats-io/nats.go/jetstream"
@@ -39,15 +41,22 @@ type inspection struct {
 	since  time.Time // see revisions.PromotedError
 }
 
-// inspect looks for the signs of lost writes.
+// inspect looks for the signs of lost writes. Its two reads run concurrently, because they count against the timeout of the first write.
 func (c *connection) inspect(ctx context.Context, seen *history) (found inspection, err error) {
+	var stream jetstream.Stream
+	var unfound error
+	var finding sync.WaitGroup
+	finding.Go(func() { stream, unfound = c.find(ctx) })
 	book, err := c.message(ctx, seen, regstore.Book)
+	finding.Wait()
 	if err != nil {
 		return found, err
 	}
-	stream, err := c.find(ctx)
-	if err != nil {
-		return found, fail(err)
+	if errors.Is(unfound, jetstream.ErrStreamNotFound) { // reading the book has just created the stream again
+		stream, unfound = c.find(ctx)
+	}
+	if unfound != nil {
+		return found, fail(unfound)
 	}
 	info := stream.CachedInfo()
 	if id := c.ConnectedServerId(); c.holdsOnlyReplica(info) && !c.opts.AcceptDataLoss {
