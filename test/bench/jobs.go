@@ -111,7 +111,7 @@ func (b *bench) runCost(t *testing.T, s *storeenv.Store, ahead time.Duration) lo
 		t.Errorf("%d runs; want %d", runs, want)
 	}
 	replicas.every(t, never)
-	drain(t.Context(), b.ttl/2) // until the store has the new schedules, and polls are slow again
+	drain(t.Context(), b.jobsSettle) // until the store has the new schedules, and polls are slow again
 	idle := w.during(t, b.ttl).times(float64(b.working.rounds))
 	return busy.minus(idle).times(1 / float64(max(runs, 1)))
 }

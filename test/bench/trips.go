@@ -61,7 +61,7 @@ var budgets = []struct {
 	{showStatus, budget{15, 12, 19, 10}},
 	{showJobs, budget{8, 6, 11, 5}},
 	{openStore, budget{4, 4, 8, 3}},
-	{oneHeartbeat, budget{2, 2, 2, 2}},
+	{oneHeartbeat, budget{1, 1, 2, 2}},
 	{tryStart, budget{3, 3, 4, 3}},
 	{tryEnd, budget{2, 2, 2, 2}},
 	{doStart, budget{9, 9, 13, 9}},
