@@ -4,7 +4,7 @@ go 1.27.0
 
 // As old as that of store/etcdstore, for programs that embed an etcd server.
 require (
-	github.com/tenure-go/tenure v0.0.0-20270108211036-96ff69862bab
+	github.com/tenure-go/tenure v0.0.0-20270109030426-51178e8cf9b4
 	google.golang.org/grpc v1.59.0
 	google.golang.org/protobuf v1.33.0
 )
