@@ -17,6 +17,7 @@ import (
 	"github.com/tenure-go/tenure/internal/testenv"
 	"github.com/tenure-go/tenure/once"
 	"github.com/tenure-go/tenure/store"
+	"github.com/tenure-go/tenure/store/faultstore"
 	"github.com/tenure-go/tenure/store/memstore"
 	"github.com/tenure-go/tenure/store/regstore"
 )
@@ -279,6 +280,21 @@ func TestInOrder(t *testing.T) {
 			sleepUntil("03:40")
 			b.wantWell()
 		}, runs: "00:10 01:10 02:10 03:10"},
+		"a skip under the old name races with the rename": {play: func(b *billing) {
+			b.fails = "01:10"
+			b.serve("10", "01:30")
+			operator, slow := b.st, faultstore.New(b.st)
+			slow.Inject(faultstore.Fault{Kind: faultstore.Delay, Delay: time.Second, Count: 1, Match: func(c faultstore.Call) bool {
+				return len(c.Tx.Then) > 0 && c.Tx.Then[0].Delete && strings.HasSuffix(c.Tx.Then[0].Key, keyspace.JobLedgerKey("shop/invoice"))
+			}})
+			b.st, b.name = slow, "bill"
+			defer b.start("10")()
+			pass(time.Second / 2)
+			_, err := once.Skip(b.t.Context(), operator, "shop/invoice", onDayOne("01:10"), "no data")
+			noError(b.t, err)
+			sleepUntil("02:30")
+			b.wantWell()
+		}, runs: "00:10 01:10 02:10"},
 		"rename in an outage, and a rollback": {play: func(b *billing) {
 			b.serve("10", "00:30")
 			sleepUntil("02:30")
