@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"log/slog"
+	"strconv"
 	"strings"
 	"testing"
 	"time"
@@ -30,6 +31,20 @@ func TestSlowWritesElectAMemberInItsFirstSession(t *testing.T) {
 		w.must(err)
 		w.pass(3 * ttl)
 		equal(t, "the trace", a.told.all(), []string{"session of 10s", "elected job"})
+	})
+}
+
+// The registration races with the first renewal, so the test joins many times.
+func TestSessionSurvivesSlowGrantAndFastRegistration(t *testing.T) {
+	bubble(t, func(t *testing.T, w *world) {
+		for i := range 20 {
+			a := w.prepare()
+			a.delayCalls(faultstore.OpGrant, trust)
+			w.must(a.join(tenure.Options{ID: strconv.Itoa(i)}))
+			w.pass(round / 2)
+			equal(t, "the trace", a.told.all(), []string{"session of 10s"})
+			w.must(a.Close())
+		}
 	})
 }
 
