@@ -75,7 +75,10 @@ func (f *victimFlags) lead(cmd *cobra.Command) (err error) {
 		_, _ = io.Copy(io.Discard, os.Stdin)
 		cancel()
 	}()
-	st, _, err := f.Open(warn.AsTrial(ctx))
+	// A canceled grant can leave a lease whose ID nobody knows, so joining is not interrupted.
+	joining, joined := context.WithTimeout(context.WithoutCancel(ctx), victimTime)
+	defer joined()
+	st, _, err := f.Open(warn.AsTrial(joining))
 	if err != nil {
 		return err
 	}
@@ -85,7 +88,7 @@ func (f *victimFlags) lead(cmd *cobra.Command) (err error) {
 		return err
 	}
 	say := func(line string) { _, _ = fmt.Fprintln(os.Stdout, line) } // fails only if bench has exited
-	m, err := tenure.Join(ctx, store.Sub(st, f.prefix), times.Of(tenure.Options{
+	m, err := tenure.Join(joining, store.Sub(st, f.prefix), times.Of(tenure.Options{
 		Logger: slog.New(slog.DiscardHandler),
 		ID:     "victim-" + strconv.Itoa(os.Getpid()), TTL: f.ttl,
 		Trace: &tenure.Trace{Round: func(r tenure.RoundInfo) {
