@@ -19,7 +19,7 @@ import (
 	"github.com/tenure-go/tenure/store/memstore"
 )
 
-// These tests are of heartbeats that a busy server rejects. H1 to H6 are the invariants in heartbeat.go.
+// These tests are of heartbeats that a busy server rejects. H1 to H6 are the invariants in session_heartbeat.go.
 
 const bothSteps = faultstore.OpRenew | faultstore.OpList
 

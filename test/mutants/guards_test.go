@@ -20,6 +20,7 @@ var targets = []struct {
 }{
 	{"tenure", ".", []string{".", "test/core"}},
 	{"protocol", "internal/election/protocol", []string{"internal/election/protocol", ".", "test/core", "move"}},
+	{"pace", "internal/election/pace", []string{"test/core"}},
 	{"writeorder", "internal/election/writeorder", []string{"test/core"}},
 	{"orders", "internal/election/orders", []string{"test/core"}},
 	{"once", "once", []string{"once"}},

@@ -22,7 +22,7 @@ import (
 
 // With Options.PeerListen, each member plays two roles. As a deputy, it monitors other members over UDP and ends their sessions if they
 // fall silent. As a holder, it appoints a deputy for its own session. This file owns the UDP socket and runs the deputy (peer.Deputy). The
-// holder is in sessionpeers.go.
+// holder is in session_peers.go.
 
 const (
 	findInterval = 500 * time.Millisecond // minimum time between two reads of the peer list

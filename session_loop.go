@@ -11,7 +11,9 @@ import (
 
 	"github.com/tenure-go/tenure/internal/concurrency/inbox"
 	"github.com/tenure-go/tenure/internal/concurrency/retry"
+	"github.com/tenure-go/tenure/internal/concurrency/workers"
 	"github.com/tenure-go/tenure/internal/election/failover"
+	"github.com/tenure-go/tenure/internal/election/pace"
 	"github.com/tenure-go/tenure/internal/election/peer"
 	"github.com/tenure-go/tenure/internal/election/protocol"
 	"github.com/tenure-go/tenure/internal/election/warn"
@@ -60,12 +62,12 @@ type session struct {
 	wg     sync.WaitGroup
 	cause  error // why the session ended; valid once s.run has returned
 
-	commits *workers[protocol.Commit]
-	looks   *workers[queuedLook]
+	commits *workers.Pool[protocol.Commit]
+	looks   *workers.Pool[queuedLook]
 
 	commitLimit, readLimit retry.Limit
-	renewals, proofs       step // a heartbeat's renewal and its read
-	untraced               bool // s.trust was extended, but Trace.Round has not reported that yet
+	renewals, proofs       pace.Step // a heartbeat's renewal and its read
+	untraced               bool      // s.trust was extended, but Trace.Round has not reported that yet
 
 	// Protected by Member.mu.
 	handle *Session // what Member.Session returns, or nil until it is first called
@@ -90,14 +92,14 @@ func newSession(m *Member, lease store.Lease, writer *writeorder.Writer, c clock
 		rounds:     map[uint64]roundStart{},
 		watches:    map[string]context.CancelFunc{},
 		stop:       make(chan struct{}),
-		renewals:   step{interval: m.opts.round(lease.TTL)},
-		proofs:     step{interval: m.opts.round(lease.TTL)},
+		renewals:   pace.Step{Interval: m.opts.round(lease.TTL)},
+		proofs:     pace.Step{Interval: m.opts.round(lease.TTL)},
 		successors: successors{leases: map[store.LeaseID]*successor{}},
 
 		peerInbox: inbox.New[peer.Event](),
 	}
-	s.commits = &workers[protocol.Commit]{limit: maxCommits, atOnce: 1, work: s.commit}
-	s.looks = &workers[queuedLook]{limit: maxReads, atOnce: maxLooksPerRead, work: s.look}
+	s.commits = &workers.Pool[protocol.Commit]{Limit: maxCommits, Batch: 1, Work: s.commit}
+	s.looks = &workers.Pool[queuedLook]{Limit: maxReads, Batch: maxLooksPerRead, Work: s.look}
 	s.ctx, s.cancel = context.WithCancel(failover.Observe(failover.OnRestore(context.Background(), m.orderRestored), s.sawWait))
 	// The grant is as good as a renewal, and an immediate heartbeat would delay the first campaign on a store with one connection. But a
 	// deputy's appointment and the repair of a forgotten move both wait for a heartbeat.
@@ -150,8 +152,8 @@ func (s *session) run() {
 	for _, l := range s.terms {
 		l.removeLocal()
 	}
-	s.commits.drop()
-	s.looks.drop()
+	s.commits.Drop()
+	s.looks.Drop()
 	s.cancel()
 	s.writer.Close()
 	s.wg.Wait()
@@ -203,10 +205,10 @@ func (s *session) do(action protocol.Action) {
 		s.roundBegan(a.ID)
 		s.wg.Go(s.newHeartbeat(a).send)
 	case protocol.Commit:
-		s.commits.put(a, s.wg.Go)
+		s.commits.Put(a, s.wg.Go)
 	case protocol.Look:
 		l := s.terms[a.Election]
-		s.looks.put(queuedLook{Look: a, final: l != nil && l.ended.Load()}, s.wg.Go)
+		s.looks.Put(queuedLook{Look: a, final: l != nil && l.ended.Load()}, s.wg.Go)
 	case protocol.Fetch:
 		s.wg.Go(func() { s.fetch(a) })
 	case protocol.WatchSeats:
@@ -245,7 +247,7 @@ func (s *session) do(action protocol.Action) {
 		delete(s.terms, a.Election)
 		s.m.candidacyDone(a.Election, a.Err)
 	case protocol.Trouble:
-		if !isRoutine(a.Err) {
+		if !pace.IsRoutine(a.Err) {
 			s.m.trouble(a.Election, string(a.Move), a.Err)
 		}
 	}
@@ -300,7 +302,7 @@ func (s *session) roundDone(a protocol.RoundDone) {
 	switch {
 	case a.Err == nil:
 		s.checkSuccessors()
-	case !isRoutine(a.Err):
+	case !pace.IsRoutine(a.Err):
 	case s.untraced: // a short wait is no failure, and the trace must see the new deadline
 		a.Err = nil
 	default:

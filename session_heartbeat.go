@@ -2,9 +2,10 @@ package tenure
 
 import (
 	"context"
-	"errors"
-	"fmt"
+	"maps"
+	"slices"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/tenure-go/tenure/internal/concurrency/retry"
@@ -20,18 +21,10 @@ import (
 // needs both (P2 in package protocol). Say a busy server rejects half of all requests with "Retry-After: 1". With the default settings,
 // seven attempts fit in before the deadline. If both steps had to share those, a leader would lose its term every few minutes.
 //
-// So each step is paced separately, and the read goes ahead while a rejected renewal waits. Close to its deadline, a leader also stops
+// So each step has its own pace.Step, and the read goes ahead while a rejected renewal waits. Close to its deadline, a leader also stops
 // obeying Retry-After, because a lost term costs the store more requests than a few early retries.
 //
 // If the driver can, it sends the read directly behind the renewal, so that a heartbeat takes one round trip; see package flight.
-//
-//	state of a step   event                              next state
-//	waiting           the delay has passed               in flight
-//	waiting           the next heartbeat takes over      failed, with protocol.ErrOvertaken
-//	in flight         success                            done
-//	in flight         a busy answer that needs a delay   waiting
-//	in flight         another quick, transient failure   in flight, until the retry budget is spent
-//	in flight         any other failure                  failed
 //
 // Invariants:
 //
@@ -44,16 +37,6 @@ import (
 //   - H6. Retry-After postpones a leader's attempts, but does not take them away. The last interval makes up for those that were skipped.
 //   - H7. A read that was sent together with a renewal counts only if the store ran it after that very attempt, and the attempt succeeded.
 //     So H1 and H2 hold in the store. The read's deadline counts from before both were sent.
-
-const (
-	// lastAttempts is about how often a leader tries a rejected step in the last heartbeat interval before its deadline, at least.
-	lastAttempts = 8
-	// allAttempts is about how often a leader with the default settings tries a step in all, if the server sends no Retry-After.
-	allAttempts = 16
-)
-
-// While a server stays busy, a shorter wait doubles until it reaches maxBusyBackoff. Otherwise the retries alone could keep it overloaded.
-const maxBusyBackoff = time.Second
 
 // heartbeat is one heartbeat in flight.
 type heartbeat struct {
@@ -114,7 +97,7 @@ func (h heartbeat) send() {
 	var pending *renewal.Pending
 	var carried *flight.Flight // of the attempt that has succeeded
 	var early protocol.Listed
-	err := s.renewals.do(ctx, h.renewBy, readNow, func(attempt context.Context) (err error) {
+	err := s.renewals.Do(ctx, h.renewBy, readNow, func(attempt context.Context) (err error) {
 		attempt, pending = renewal.Defer(handlestate.WithBeat(attempt, h.beat()))
 		sent = s.clock.Now()
 		if !overlaps && s.holder == nil { // a holder must learn of the renewal before the read begins
@@ -152,7 +135,7 @@ func (h heartbeat) send() {
 func (h heartbeat) beat() *handlestate.Beat {
 	s := h.s
 	b := s.successors.beat(h.heirs)
-	b.Interval = s.renewals.interval
+	b.Interval = s.renewals.Interval
 	b.Hasten = func(at time.Time) { s.inbox.Put(protocol.Hasten{At: s.clock.Instant(at)}) }
 	return b
 }
@@ -168,7 +151,7 @@ func (h heartbeat) read(ctx context.Context, query store.Query, began protocol.I
 	s := h.s
 	var sent protocol.Instant
 	var l store.Listing
-	err := s.proofs.do(ctx, h.readBy, func() {}, func(ctx context.Context) (err error) {
+	err := s.proofs.Do(ctx, h.readBy, func() {}, func(ctx context.Context) (err error) {
 		sent = s.clock.Now()
 		l, err = s.m.st.List(s.successors.ask(ctx), query)
 		return err
@@ -179,123 +162,133 @@ func (h heartbeat) read(ctx context.Context, query store.Query, began protocol.I
 	return protocol.Listed{Round: h.ID, Sent: sent, Listing: l, Err: err}
 }
 
-// step paces the attempts of one of the two steps, across all heartbeats of a session.
-type step struct {
-	interval time.Duration // between two heartbeats
-	budget   retry.Budget
+// A candidate that crashes stays in the queue until its lease expires. If the leader hands over to it, nobody leads until then. To avoid
+// that, the leader polls each candidate's "pulse", the store's evidence of its last lease renewal, and tells the protocol which candidates
+// have missed a heartbeat. Polling runs in the background, so a hand-over needs no extra request. No wall clocks are compared.
 
-	mu        sync.Mutex
-	busy      retry.BusyError    // the last answer that needs a delay
-	busySince time.Time          // when the first such answer since the last success arrived; zero if there is none
-	busyAt    time.Time          // when that answer arrived
-	early     int                // attempts before the last interval, since the last success
-	overtake  context.CancelFunc // ends the wait of the latest heartbeat
+const (
+	minCheckInterval = time.Second // minimum time between two checks of the candidates' heartbeats
+	keepChecks       = 4           // remember an absent candidate for this many checks: a new term doesn't know the queue yet
+)
+
+// successors tracks the heartbeats of the candidates that one session may hand over to.
+type successors struct {
+	read    atomic.Pointer[handlestate.ReadPulses] // nil if the store cannot report lease renewals
+	carried atomic.Pointer[pulseRead]              // what the last renewal has read, until a check uses it
+	busy    atomic.Bool                            // true while a check is running; that check owns the fields below
+
+	checked time.Time
+	leases  map[store.LeaseID]*successor
 }
 
-// do calls try until it succeeds, or fails in a way that the protocol must handle. It calls waits before each delay. The argument by is
-// when a term ends unless the step succeeds, or zero.
-func (st *step) do(ctx context.Context, by time.Time, waits func(), try func(context.Context) error) error {
-	latest, done := st.takeOver(ctx)
-	defer done()
-	transient := func(err error) bool {
-		news := errors.Is(err, store.ErrWentBack) || errors.Is(err, handlestate.ErrFailedOver) // not retried, because the protocol must learn of these
-		wait, _ := retry.Busy(err)
-		return errors.Is(err, store.ErrUnavailable) && !news && wait == 0 && ctx.Err() == nil
+// successor is the state of one candidate's lease.
+type successor struct {
+	mark   string // last Pulse.Mark seen, which changes with each renewal
+	readAt time.Time
+	silent time.Duration // how long we have seen no renewal
+	late   bool          // the candidate has missed a heartbeat
+	ended  bool
+	absent int // number of checks since the candidate was last in the queue
+}
+
+// pulseRead is the result of one read of pulses.
+type pulseRead struct {
+	sent, arrived time.Time
+	ids           []store.LeaseID
+	pulses        map[store.LeaseID]handlestate.Pulse
+}
+
+// beat asks for the pulses of the given leases to be read with a renewal that is about to be sent. The next check then needs no request.
+func (h *successors) beat(heirs map[store.LeaseID]time.Duration) *handlestate.Beat {
+	sent, ids := time.Now(), slices.Collect(maps.Keys(heirs))
+	return &handlestate.Beat{Leases: ids, Read: func(pulses map[store.LeaseID]handlestate.Pulse) {
+		h.carried.Store(&pulseRead{sent, time.Now(), ids, pulses})
+	}}
+}
+
+// ask returns the context for a heartbeat's List call. A driver that can report other members' lease renewals uses this context to give us
+// its ReadPulses function.
+func (h *successors) ask(ctx context.Context) context.Context {
+	return handlestate.AskPulses(ctx, func(read handlestate.ReadPulses) { h.read.Store(&read) })
+}
+
+// due reports whether the next check may start. It may start a little early, because heartbeats jitter.
+func (h *successors) due() bool {
+	return !h.busy.Load() && time.Since(h.checked) >= minCheckInterval*3/4
+}
+
+// checkSuccessors starts a background check for candidates that have missed a heartbeat, if a check is due. It is called after each
+// successful heartbeat.
+func (s *session) checkSuccessors() {
+	h, read := &s.successors, s.successors.read.Load()
+	if read == nil || !h.due() {
+		return
 	}
-	for {
-		if delay, cause := st.delay(by); delay > 0 {
-			waits()
-			if !retry.Sleep(latest, delay) {
-				return st.overtaken(by, cause)
-			}
+	heartbeats := s.core.Heirs()
+	if len(heartbeats)+len(h.leases) == 0 {
+		return
+	}
+	h.checked = time.Now()
+	h.busy.Store(true)
+	s.wg.Go(func() {
+		defer h.busy.Store(false)
+		ctx, end := s.readLimit.Begin(s.ctx, s.m.opts.requestTimeout())
+		defer end()
+		h.measurePulses(ctx, *read, heartbeats, max(s.m.opts.round(s.lease.TTL), minCheckInterval))
+		s.inbox.Put(protocol.Late{Leases: h.lateLeases(heartbeats)})
+	})
+}
+
+// measurePulses reads each lease's pulse (evidence of its last renewal), and updates how long the lease has gone without a renewal. One
+// check adds at most the duration gap, because a longer interval may have been a store outage in which nobody could renew.
+func (h *successors) measurePulses(ctx context.Context, read handlestate.ReadPulses, heartbeats map[store.LeaseID]time.Duration, gap time.Duration) {
+	var ids []store.LeaseID
+	for id := range heartbeats {
+		if l := h.leases[id]; l == nil || !l.ended {
+			ids = append(ids, id)
 		}
-		err := st.budget.Do(transient, func() error { return try(retry.Heartbeat(ctx, st.begin(by))) })
-		wait, busy := retry.Busy(err)
-		if busy && wait == 0 && st.isUrgent(by) {
-			wait = st.interval / lastAttempts // the protocol's own retry would come later
+	}
+	if len(ids) == 0 {
+		return
+	}
+	r := h.carried.Swap(nil)
+	if r == nil || time.Since(r.arrived) > gap || slices.ContainsFunc(ids, func(id store.LeaseID) bool { return !slices.Contains(r.ids, id) }) {
+		sent := time.Now()
+		pulses, err := read(ctx, ids)
+		if err != nil {
+			return // store errors are already reported by the heartbeats
 		}
-		st.record(retry.BusyError{Err: err, Wait: wait})
-		if wait == 0 {
-			return err
+		r = &pulseRead{sent, time.Now(), ids, pulses}
+	}
+	for _, id := range ids {
+		p, exists := r.pulses[id]
+		l := h.leases[id]
+		if l == nil || l.mark != p.Mark {
+			l = &successor{mark: p.Mark, readAt: r.sent}
+			h.leases[id] = l
+		}
+		l.silent += min(max(r.sent.Sub(l.readAt), 0), gap)
+		if p.Mark == "" {
+			l.silent = min(l.silent, p.Age)
+		}
+		l.readAt, l.ended = r.arrived, !exists
+		l.late = exists && l.silent >= heartbeats[id]*3/2+time.Second
+	}
+}
+
+// lateLeases returns the leases that have missed a heartbeat, and forgets candidates that have left the queue.
+func (h *successors) lateLeases(heartbeats map[store.LeaseID]time.Duration) map[store.LeaseID]bool {
+	late := map[store.LeaseID]bool{}
+	for id, l := range h.leases {
+		l.absent++
+		if heartbeats[id] > 0 {
+			l.absent = 0
+		}
+		if l.absent > keepChecks {
+			delete(h.leases, id)
+		} else if l.late {
+			late[id] = true
 		}
 	}
-}
-
-// isUrgent reports whether the last interval before a leader's deadline has begun.
-func (st *step) isUrgent(by time.Time) bool { return !by.IsZero() && time.Until(by) <= st.interval }
-
-// begin counts an attempt, and reports whether it is urgent.
-func (st *step) begin(by time.Time) (urgent bool) {
-	if st.isUrgent(by) {
-		return true
-	}
-	st.mu.Lock()
-	defer st.mu.Unlock()
-	st.early++
-	return false
-}
-
-// record notes the result of an attempt.
-func (st *step) record(result retry.BusyError) {
-	st.mu.Lock()
-	defer st.mu.Unlock()
-	switch {
-	case result.Err == nil:
-		st.busySince, st.early = time.Time{}, 0
-	case result.Wait > 0:
-		st.busy, st.busyAt = result, time.Now()
-		st.busySince = earliest(st.busySince, st.busyAt)
-		st.busy.Wait = max(result.Wait, min(st.busyAt.Sub(st.busySince), maxBusyBackoff))
-	}
-}
-
-// overtaken returns the error of a heartbeat whose step is left to the next one. A short wait is routine on a server that limits its
-// clients, so the user hears only of a wait that is long or endangers a term.
-func (st *step) overtaken(by time.Time, cause error) error {
-	st.mu.Lock()
-	defer st.mu.Unlock()
-	err := fmt.Errorf("%w: %w", protocol.ErrOvertaken, cause)
-	if st.isUrgent(by) || !st.busySince.IsZero() && time.Since(st.busySince) > 5*st.interval/2 {
-		return err
-	}
-	return routineError{err}
-}
-
-// routineError wraps the error of a heartbeat that does not count as failed. The error is neither logged nor traced.
-type routineError struct{ error }
-
-func (e routineError) Unwrap() error { return e.error }
-
-func isRoutine(err error) bool {
-	_, ok := errors.AsType[routineError](err)
-	return ok
-}
-
-// takeOver ends the wait of an earlier heartbeat. It returns a context that ends when a later heartbeat takes over in turn.
-func (st *step) takeOver(ctx context.Context) (context.Context, context.CancelFunc) {
-	ctx, cancel := context.WithCancel(ctx)
-	st.mu.Lock()
-	earlier := st.overtake
-	st.overtake = cancel
-	st.mu.Unlock()
-	if earlier != nil {
-		earlier()
-	}
-	return ctx, cancel
-}
-
-// delay returns how long the next attempt must wait, and the error that caused the delay.
-func (st *step) delay(by time.Time) (time.Duration, error) {
-	st.mu.Lock()
-	defer st.mu.Unlock()
-	if st.busy.Err == nil {
-		return 0, nil
-	}
-	delay := time.Until(st.busyAt.Add(st.busy.Wait))
-	if !by.IsZero() {
-		attempts := max(lastAttempts, allAttempts-st.early)
-		urgent, soonest := by.Add(-st.interval), st.busyAt.Add(retry.Around(st.interval/time.Duration(attempts)))
-		delay = min(delay, max(time.Until(urgent), time.Until(soonest)))
-	}
-	return delay, st.busy.Err
+	return late
 }

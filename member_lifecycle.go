@@ -28,8 +28,7 @@ import (
 //  4. Meanwhile the member opens the next session, and continues with step 2.
 //  5. Close ends the last session.
 //
-// See also memberid.go for claiming the ID, lockfile.go for proving that an earlier process is dead, and sessionloop.go for heartbeats and
-// elections.
+// See also member_id.go for claiming the ID from an earlier process, and session_loop.go for heartbeats and elections.
 
 const (
 	revokeTimeout = 5 * time.Second

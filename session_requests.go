@@ -4,12 +4,72 @@ import (
 	"context"
 	"slices"
 
+	"github.com/tenure-go/tenure/internal/concurrency/retry"
+	"github.com/tenure-go/tenure/internal/election/failover"
 	"github.com/tenure-go/tenure/internal/election/follow"
 	"github.com/tenure-go/tenure/internal/election/protocol"
 	"github.com/tenure-go/tenure/internal/format/keyspace"
 	"github.com/tenure-go/tenure/internal/storectx/lazywatch"
 	"github.com/tenure-go/tenure/store"
 )
+
+// These limits cap a session's concurrent commits and reads, and how many looks (reads of one election's state) are batched into one
+// request. If a thousand elections lose their leader, a member then sends a few dozen requests at a time, not a thousand. Below the limits,
+// requests never wait for each other. Heartbeats are exempt, so nothing delays a renewal.
+const (
+	maxCommits      = 64
+	maxReads        = 4
+	maxLooksPerRead = 42 // 3 keys or prefixes per election, plus 1 shared, fit etcd's limit of 128 per transaction
+)
+
+func (s *session) commit(one []protocol.Commit) {
+	a := one[0]
+	ctx, end := s.commitLimit.Begin(s.ctx, a.Timeout)
+	if a.Move == protocol.MoveHandOver || a.Move == protocol.MoveRelease || a.Move == protocol.MoveWithdraw {
+		ctx = retry.Final(ctx)
+	}
+	sent := s.clock.Now()
+	res, err := s.m.st.Commit(failover.Unaffected(ctx, a.UnaffectedBy), a.Tx)
+	end()
+	s.inbox.Put(protocol.Committed{ID: a.ID, Election: a.Election, Sent: sent, Result: res, Err: err})
+}
+
+// queuedLook is a read of one election.
+type queuedLook struct {
+	protocol.Look
+	final bool // a hand-over waits for it
+}
+
+func (s *session) look(looks []queuedLook) {
+	ctx, end := s.readLimit.Begin(s.ctx, looks[0].Timeout)
+	if slices.ContainsFunc(looks, func(l queuedLook) bool { return l.final }) {
+		ctx = retry.Final(ctx)
+	}
+	var q store.Query
+	for _, a := range looks {
+		q.Keys = append(q.Keys, a.Query.Keys...)
+		q.Prefixes = append(q.Prefixes, a.Query.Prefixes...)
+	}
+	q.Keys, q.Prefixes = distinct(q.Keys), distinct(q.Prefixes)
+	sent := s.clock.Now()
+	l, err := s.m.st.List(ctx, q)
+	end()
+	for _, a := range looks {
+		s.inbox.Put(protocol.Looked{ID: a.ID, Election: a.Election, Sent: sent, Listing: protocol.SubListing(&l, a.Query), Err: err})
+	}
+}
+
+func (s *session) fetch(a protocol.Fetch) {
+	ctx, end := s.readLimit.Begin(s.ctx, a.Timeout)
+	l, err := s.m.st.List(ctx, store.Keys(a.Keys...))
+	end()
+	s.inbox.Put(protocol.Fetched{Keys: a.Keys, Listing: l, Err: err})
+}
+
+func distinct(names []string) []string {
+	slices.Sort(names)
+	return slices.Compact(names)
+}
 
 // seatWatches returns how many separate watches of leader records a session may open (protocol.Config.Watches). A small store (one with a
 // MaxTotal) sends all its keys with every change, so narrower watches would only add requests there.
