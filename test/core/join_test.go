@@ -128,7 +128,7 @@ func TestJoinRefusesStoresThatLackWhatAnElectionNeeds(t *testing.T) {
 			t.Parallel()
 			caps := whole
 			tt.less(&caps)
-			m, err := tenure.Join(t.Context(), lacking{memstore.New(), caps}, tenure.Options{TTL: time.Second})
+			m, err := tenure.Join(t.Context(), lacking{memstore.New(), caps}, tenure.Options{TTL: 30 * time.Second})
 			if !errors.Is(err, tt.want) {
 				t.Fatalf("got %v, want %v", err, tt.want)
 			}
