@@ -76,6 +76,7 @@ func (s *Store) call(ctx context.Context, what string, f func(context.Context, [
 	}
 	defer end()
 	defer s.silence.Begin(bounded)()
+	client, began := s.conns.peek(), time.Now()
 	err = s.signed(sent, func(ctx context.Context, opts []grpc.CallOption, t *token) error {
 		if err := s.sharedClient.admit(ctx); err != nil {
 			return err
@@ -90,6 +91,7 @@ func (s *Store) call(ctx context.Context, what string, f func(context.Context, [
 	})
 	switch {
 	case err == nil:
+		s.conns.answered(client, began)
 		return nil
 	case ended(err) && bounded.Err() != nil && ctx.Err() == nil && !s.isClosed():
 		return s.secure.explain(unavailable("%s: no answer within %v%s", what, s.timeout, unconnected(err)))

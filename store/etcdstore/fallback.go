@@ -19,6 +19,7 @@ import (
 //	the current client connects            the fallback is released
 //	the fallback loses its connections     it is released
 //	the fallback answers a probe           it becomes the current client again
+//	the fallback answers a slow request    the same; the link is slow, and a probe would cost another round trip
 //
 // The first probe is delayed to give the new client a head start, because a healthy server may answer the probe while another one still
 // hangs. While there is a fallback, a request waits until a client is connected before it commits to that client. No request is sent twice.
@@ -60,11 +61,19 @@ func probe(ctx context.Context, client *clientv3.Client) bool {
 	return err == nil || errors.Is(failed(err, "probe"), store.ErrDenied)
 }
 
-// restore makes fallback the current client again, unless the current client has connected in the meantime.
+// answered is called when a request has succeeded. The argument client was the current one when the request was sent. A quick answer shows
+// nothing, for the same reason as an early probe.
+func (c *connections) answered(client *clientv3.Client, sent time.Time) {
+	if c.fallbacks.Load() > 0 && time.Since(sent) >= redialAfter && connected(client) {
+		c.restore(client)
+	}
+}
+
+// restore makes fallback the current client again, unless it was released, or the current client has connected in the meantime.
 func (c *connections) restore(fallback *clientv3.Client) {
 	c.mu.Lock()
 	other := c.current
-	needed := c.users != nil && !connected(other)
+	needed := c.users[fallback] > 0 && !connected(other)
 	if needed {
 		c.current = fallback
 		c.users[fallback]++

@@ -7,6 +7,8 @@ import (
 	"testing"
 	"time"
 
+	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
+
 	"github.com/tenure-go/tenure/internal/suites/operatetest"
 	"github.com/tenure-go/tenure/internal/testenv"
 	"github.com/tenure-go/tenure/store"
@@ -33,6 +35,32 @@ func TestAConnectionOutlastsAStallWhileNewOnesFail(t *testing.T) {
 	s := opened(t, conf)
 	read := func(ctx context.Context) error { return second(s.List(ctx, store.Keys("k"))) }
 	testenv.Check(t, operatetest.OutlastsStall(t.Context(), gateway, read, 300*time.Millisecond, 300*time.Millisecond, 300*time.Millisecond))
+}
+
+// On a slow link, a new connection or a probe costs round trips that a leader's heartbeat doesn't have.
+func TestLateAnswerRestoresRetiredConnection(t *testing.T) {
+	t.Parallel()
+	gateway, conf := door(t, plain.config(t))
+	s := opened(t, conf)
+	old := s.conns.peek()
+	gateway.Retarget("")
+	gateway.Cut()
+	answered := make(chan error)
+	ctx, cancel := context.WithTimeout(t.Context(), patience)
+	defer cancel()
+	go func() { answered <- second(s.txn(ctx, "read", &pb.TxnRequest{})) }()
+	testenv.Eventually(t, "the read is in flight", func() bool {
+		s.conns.mu.Lock()
+		defer s.conns.mu.Unlock()
+		return s.conns.users[old] > 1
+	})
+	time.Sleep(redialAfter)
+	s.conns.retire(s.ctx)
+	gateway.Heal()
+	testenv.Check(t, <-answered)
+	if s.conns.peek() != old {
+		t.Error("later requests wait for a new connection, although the old one has answered")
+	}
 }
 
 func TestADeadlineDuringTheSecondAttemptKeepsTheFirstError(t *testing.T) {
