@@ -39,6 +39,32 @@ func distantPair(t *testing.T) (primary, standby *pgtest.Server, url string) {
 	return primary, standby, strings.Replace(url, standby.Addr(), way.Addr, 1)
 }
 
+// The old primary was stopped before the promotion, but starts again when its host boots. Members on it would elect a second leader.
+func TestNewProcessRefusesTwoPrimaries(t *testing.T) {
+	t.Parallel()
+	primary, standby, url := pair(t)
+	open(t, url, Options{})
+	testenv.Check(t, standby.Promote(t.Context()))
+	testenv.Check(t, testenv.Retry(t, func(testenv.Scale) error {
+		began := time.Now()
+		st, err := Open(t.Context(), url, Options{})
+		switch {
+		case err == nil && time.Since(began) >= connpool.CompareTimeout:
+			return errors.Join(testenv.Latef("the logins have taken %v", time.Since(began)), st.Close())
+		case err == nil:
+			return errors.Join(errors.New("a new process uses one of two primaries"), st.Close())
+		case !errors.Is(err, store.ErrUnavailable) || !strings.Contains(err.Error(), "stop the old primary "+primary.Addr()):
+			return fmt.Errorf("want a transient error that names the old primary, got %w", err)
+		}
+		return nil
+	}))
+	open(t, url, Options{ReadOnly: true})
+	primary.Kill()
+	if port := portOf(t, open(t, url, Options{})); port != standby.Port {
+		t.Errorf("after the old primary has stopped, a new process uses port %d", port)
+	}
+}
+
 // The old primary answers logins and reads, and sooner than the new one. Its writes wait for the standby.
 func TestMembersLeaveASynchronousPrimaryThatWasReplaced(t *testing.T) {
 	t.Parallel()

@@ -2,7 +2,9 @@ package connpool
 
 import (
 	"context"
+	"net"
 	"slices"
+	"strconv"
 	"sync"
 	"time"
 
@@ -14,6 +16,8 @@ import (
 const (
 	// HostTimeout is how long one of several hosts may take to accept a connection, unless the URL has connect_timeout.
 	HostTimeout = 3 * time.Second
+	// CompareTimeout is how long a writer's first search waits for the other hosts once it has found a primary; see twoPrimaries.
+	CompareTimeout = 500 * time.Millisecond
 	// Stagger is how long a search waits for one host before it also tries the next.
 	Stagger = 100 * time.Millisecond
 )
@@ -23,6 +27,8 @@ type host struct {
 	name string
 	port uint16
 }
+
+func (h host) String() string { return net.JoinHostPort(h.name, strconv.Itoa(int(h.port))) }
 
 func hostOf(f *pgconn.FallbackConfig) host { return host{f.Host, f.Port} }
 
@@ -34,6 +40,7 @@ func SeveralHosts(conf *pgconn.Config) bool {
 // hosts remembers which of several hosts works. pgx tries them in order, so an unresponsive host would delay every new connection.
 type hosts struct {
 	schema string // the store's schema; immutable
+	writes bool   // see Options.Writes; immutable
 
 	mu    sync.Mutex
 	at    choice

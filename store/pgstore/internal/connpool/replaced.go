@@ -21,7 +21,7 @@ import (
 //	a call to a synchronous server hangs                    looks for a higher timeline, and moves there
 //
 // A hanging call never makes the store leave an asynchronous primary. That server keeps acknowledging the other members' writes, so each
-// server would elect a leader.
+// server would elect a leader. A new process that finds two such primaries uses neither.
 
 const (
 	// StallTime is how long a call hangs before the store looks for a newer primary. It is also the interval between those searches.

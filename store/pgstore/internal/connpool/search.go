@@ -3,6 +3,7 @@ package connpool
 import (
 	"context"
 	"errors"
+	"fmt"
 	"slices"
 	"sync"
 	"time"
@@ -50,9 +51,25 @@ func bestProbe(all []probe, timeline uint64) (best *probe, final bool) {
 	return best, best.role == noLogicalRole || !slices.ContainsFunc(all[:best.place], probe.pending)
 }
 
+// twoPrimaries returns an error if an asynchronous primary still accepts writes although another host has replaced it, as after a reboot.
+// Members that are already running may use either one, so neither is a safe choice.
+func twoPrimaries(all []probe) error {
+	for _, old := range all {
+		for _, p := range all {
+			if old.behind(p.timeline) && !old.waits && old.role == noLogicalRole && p.role == noLogicalRole {
+				return fmt.Errorf("two servers accept writes, and each would elect a leader: stop the old primary %v, or make it a standby; "+
+					"if %v was promoted by mistake, stop that one", old.host, p.host)
+			}
+		}
+	}
+	return nil
+}
+
 // search returns the first host that accepts a login. It starts with the host named best, and tries the next host when the previous one has
 // failed or is slow. If the server that it finds is missing its standbys or is behind the given timeline, the other hosts get HostTimeout
 // to show a higher one. If that server takes part in logical replication, the hosts before it get HostTimeout to answer.
+//
+// A writer that knows no timeline yet tries all hosts concurrently, and gives them CompareTimeout to show a second primary.
 func (h *hosts) search(ctx context.Context, conf *pgconn.Config, best host, timeline uint64) (choice, error) {
 	var all []probe
 	first, others := split(conf, best)
@@ -68,6 +85,10 @@ func (h *hosts) search(ctx context.Context, conf *pgconn.Config, best host, time
 	errs, ended := make([]error, len(all)), make(chan probe, len(all))
 	next := time.NewTimer(0)
 	defer next.Stop()
+	compares, stagger := h.writes && timeline == 0, Stagger
+	if compares {
+		stagger = 0
+	}
 	var found *probe
 	var enough <-chan time.Time
 	for begun := 0; slices.ContainsFunc(all, probe.pending); {
@@ -77,13 +98,18 @@ func (h *hosts) search(ctx context.Context, conf *pgconn.Config, best host, time
 				p, contested := all[begun], slices.ContainsFunc(all[:begun], probe.mayWork)
 				logins.Go(func() { ended <- h.try(ctx, conf, p, contested, timeline) })
 				begun++
-				next.Reset(Stagger)
+				next.Reset(stagger)
 			}
 		case p := <-ended:
 			all[p.place], errs[p.place] = p, p.err
+			if err := twoPrimaries(all); compares && err != nil {
+				return choice{}, err
+			}
 			switch better, final := bestProbe(all, timeline); {
-			case final:
+			case final && !compares:
 				return better.choice, nil
+			case final:
+				found, enough = better, time.After(CompareTimeout)
 			case better != found:
 				found, enough = better, time.After(HostTimeout)
 			}
