@@ -244,14 +244,14 @@ func TestAFailingElectedHookHandsOverAndStandsBack(t *testing.T) {
 
 // TestAnElectedHookThatHangsIsKilledAndRefusesTheTerm checks a hook that ignores TERM, and hangs
 // together with the processes that it has started. The hook still refuses the term, and leaves
-// nothing behind.
+// nothing behind. It may have done part of its work, so --on-lost runs before the next member leads.
 func TestAnElectedHookThatHangsIsKilledAndRefusesTheTerm(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
 	first := w.hooked("first")
 	hanging := w.hooked("hanging", "--hook-timeout", "4s", "--on-error", `echo "$TENURE_REASON"`,
-		"--on-elected", `trap '' TERM; (sleep 1000; sleep 1000) & echo begun; while :; do sleep 0.01; done`, "--on-lost", "echo lost")
-	next := w.hooked("next", "--on-elected", "echo works")
+		"--on-elected", `trap '' TERM; (sleep 1000; sleep 1000) & echo begun; while :; do sleep 0.01; done`, "--on-lost", "echo lost >>order")
+	next := w.hooked("next", "--on-elected", "echo next >>order; echo works")
 	began := time.Now()
 	first.ends()
 	next.stdout.await(next, "works")
@@ -261,8 +261,8 @@ func TestAnElectedHookThatHangsIsKilledAndRefusesTheTerm(t *testing.T) {
 	hanging.stdout.await(hanging, "on-elected: stopped, because it has not ended within 4s")
 	hanging.ends()
 	next.ends()
-	if got := hanging.stdout.String(); strings.Contains(got, "lost") {
-		t.Errorf("a term that never was is lost: %s", got)
+	if got := w.read("order"); got != "lost\nnext\n" {
+		t.Errorf("order: %q", got)
 	}
 	w.expectEmpty()
 }

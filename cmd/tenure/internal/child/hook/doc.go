@@ -31,8 +31,8 @@
 // # Invariants
 //
 //   - At most one hook runs. When the call that waits for it returns, the hook and its whole process group have ended.
-//   - Elected and lost come in pairs. After an elected hook that succeeded, or that was stopped because its term ended, the lost hook runs
-//     once, with the same token. It does not run after an elected hook that failed or never began.
+//   - Elected and lost come in pairs. After an elected hook that succeeded, or that was stopped at its timeout or the end of its term, the
+//     lost hook runs once, with the same token. It does not run after an elected hook that failed by itself or never began.
 //   - Tokens strictly increase from each elected or follower hook to the next.
 //   - No hook that this process started outlives it, however the process dies; see package guard. If the process dies during a term, its
 //     guard runs the lost hook.

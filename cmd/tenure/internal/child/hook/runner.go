@@ -197,6 +197,11 @@ func (r *Runner) run() {
 				r.armGuard(j.term)
 			}
 			err := r.execute(j)
+			if j.kind == Elected && errors.Is(err, errTimedOut) { // it may have promoted this host already
+				undo := newJob(Lost)
+				undo.term, undo.reason = j.term, "on-elected: "+err.Error()
+				r.report(undo, r.execute(undo))
+			}
 			r.mu.Lock()
 			r.queue.ended(err)
 			over := r.queue.term == 0

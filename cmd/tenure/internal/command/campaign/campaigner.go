@@ -87,7 +87,7 @@ func (c *campaigner) startHooks() *hook.Runner {
 		Commands: commands, Timeout: c.flags.timeout, Guard: child.GuardCommand(), Environ: childenv.With,
 		Election: c.election, Member: c.flags.ID, Endpoint: c.flags.Endpoint, Store: c.url,
 		Observer: c.flags.observe,
-		Report:   func(err error) { c.Log.Info("hook", "%s", cli.Plain(err.Error())) },
+		Report:   func(err error) { c.Log.Warn("hook", "%s", cli.Plain(err.Error())) },
 	})
 }
 
