@@ -5,6 +5,8 @@ package run
 import (
 	"context"
 	"fmt"
+	"slices"
+	"syscall"
 	"time"
 
 	"github.com/tenure-go/tenure"
@@ -21,11 +23,12 @@ import (
 // "pg_ctl restart" starts the new daemon only after the old one has exited.
 const restartPoll, restartWindow = time.Second, 15 * time.Second
 
-// serviceEnded reports whether CMD started a service whose daemons have all ended, although nobody asked them to. Only --check-cmd shows
-// that they were a service. Without it, CMD may be a successful script that kills its helpers, and ssh-agent then exits with 2.
+// serviceEnded reports whether CMD started a service whose daemons have all ended, although nobody asked them to. Only --check-cmd or a
+// crash shows that they were a service. Otherwise CMD may be a successful script that kills its helpers, and ssh-agent then exits with 2.
 func (r *runner) serviceEnded(ctx context.Context, exit guard.Exit, t tenure.Term) bool {
 	asked := exit.Killed != guard.NotKilled || ctx.Err() != nil || t.Cause() != nil || r.Signals.Stopping()
-	return (exit.HadDaemons || r.flags.daemons) && r.flags.checkCmd != "" && exit.ShellCode() == 0 && !asked
+	crashed := slices.Contains([]syscall.Signal{syscall.SIGSEGV, syscall.SIGBUS, syscall.SIGILL, syscall.SIGFPE, syscall.SIGABRT}, syscall.Signal(exit.DaemonCode-128))
+	return (exit.HadDaemons || r.flags.daemons) && (r.flags.checkCmd != "" || crashed) && exit.ShellCode() == 0 && !asked
 }
 
 // daemonsEnded is like ended, for a term in which serviceEnded is true. The last daemon's exit code replaces CMD's.

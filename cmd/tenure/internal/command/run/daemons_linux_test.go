@@ -24,6 +24,8 @@ func TestExitCodeAfterTheDaemonsEnd(t *testing.T) {
 		{"--daemons --check-cmd up", guard.Exit{}, 0, "resigned"},
 		{"--daemons --check-cmd typo", guard.Exit{}, 124, "command failed"},
 		{"--daemons --restart on-failure", guard.Exit{DaemonCode: 2}, 0, "resigned"},
+		{"--restart no", guard.Exit{HadDaemons: true, DaemonCode: 139}, 139, "command failed"},
+		{"--restart no", guard.Exit{HadDaemons: true, DaemonCode: 143}, 0, "resigned"},
 		{"--check-cmd down", guard.Exit{}, 0, "resigned"},
 		{"--check-cmd up", guard.Exit{HadDaemons: true, DaemonCode: 139}, 139, "command failed"},
 		{"--check-cmd down", guard.Exit{HadDaemons: true}, 124, "command failed: the daemons ended before --check-cmd passed"},
