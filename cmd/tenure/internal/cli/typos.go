@@ -57,6 +57,9 @@ func FlagError(cmd *cobra.Command, err error) error {
 	return Usage(cmd, "%w", err)
 }
 
+// jobFlags maps flags of other commands to their counterparts in the commands that run jobs.
+var jobFlags = map[string]string{"id": "host", "timeout": "max-runtime"}
+
 // flagHint returns a hint to append to an unknown-flag error, or "".
 func flagHint(cmd *cobra.Command, e *pflag.NotExistError) string {
 	var names []string
@@ -66,7 +69,9 @@ func flagHint(cmd *cobra.Command, e *pflag.NotExistError) string {
 		}
 	})
 	letters, _, _ := strings.Cut(e.GetSpecifiedShortnames(), "=")
-	switch {
+	switch forJobs := jobFlags[e.GetSpecifiedName()]; {
+	case forJobs != "" && slices.Contains(names, "max-runtime"):
+		return fmt.Sprintf(": did you mean --%s?", forJobs)
 	case letters == "":
 		if name := meant(e.GetSpecifiedName(), names); name != "" {
 			return fmt.Sprintf(": did you mean --%s?", name)

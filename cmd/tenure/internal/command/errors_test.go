@@ -46,6 +46,8 @@ func TestMistakesInACommandLine(t *testing.T) {
 		{"once n --every 1h df -h", cli.ExitRunFailed, noDashes + `"tenure once --help"`},
 		{"leader -n", cli.ExitUsage, `unknown shorthand flag: 'n' in -n; an argument that begins with a dash goes after "--"; see "tenure leader --help"`},
 
+		{"once n --now --timeout 5s -- df", cli.ExitRunFailed, `unknown flag: --timeout: did you mean --max-runtime?`},
+		{"cron crontab --id a", cli.ExitUsage, `unknown flag: --id: did you mean --host?`},
 		{"run n --tll 5s -- df", cli.ExitRunFailed, `unknown flag: --tll: did you mean --ttl?`},
 		{"run n -ttl 5s -- df", cli.ExitRunFailed, `unknown shorthand flag: 't' in -ttl: did you mean --ttl?`},
 		{"wait n --timeout 3", cli.ExitUsage, `invalid argument "3" for "--timeout": must be a duration like "30s" or "5m"; see "tenure wait --help"`},
