@@ -94,7 +94,7 @@ func (c *call) nextSpec(ctx context.Context, now time.Time, known *store.Entry) 
 		return nil, nil, nil
 	case unreadable != nil:
 	case !old.agrees(s, now):
-		runs := "at the earlier of two neighboring times"
+		runs := "at the earlier of two neighboring times, but may run at both on the first day"
 		if c.opts.InOrder > 0 {
 			runs = "by only one of the schedules"
 		}

@@ -164,6 +164,9 @@ func (e *env) transfer(st store.Store, from, to string) bool {
 }
 
 func (e *env) amount(entry *store.Entry) int {
+	if entry == nil {
+		e.failf("a key is missing after its commit")
+	}
 	n, err := strconv.Atoi(string(entry.Value))
 	e.must(err, "value of %s", entry.Key)
 	return n
