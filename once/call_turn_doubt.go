@@ -80,7 +80,7 @@ func (t *turn) wasDoubtedBefore(js jobState, lostAt, from time.Time) bool {
 // isClear reports whether the scheduler's replicas vouch for the store. They remember only a job's latest time, so that no longer helps
 // once the next time has come.
 func (p *progress) isClear(d doubt) bool {
-	return p.replicas != nil && (p.next.IsZero() || p.opts.Clock().Before(p.next)) && p.replicas.vouch(p.job, d)
+	return p.replicas != nil && (p.next.IsZero() || p.opts.Clock().Before(p.next)) && p.replicas.vouch(p.job, p.at, p.versions, d)
 }
 
 // doubtLeft returns how much longer the call waits for other hosts to settle its doubt.

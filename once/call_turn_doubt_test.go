@@ -28,8 +28,9 @@ func lossyMember(id string) tenure.Options {
 // lossy is a server that can fail over to a standby that is behind, be restored from a backup, or come back empty.
 type lossy struct {
 	*regstore.Memory
-	t    *testing.T
-	live sync.WaitGroup
+	t     *testing.T
+	live  sync.WaitGroup
+	scope string // of the schedulers
 
 	mu       sync.Mutex
 	down     bool

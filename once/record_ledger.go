@@ -183,6 +183,11 @@ func (l *ledger) owed(now time.Time) (first []time.Time, n int) {
 	return first, n
 }
 
+// isAheadOf reports whether l has progress that another copy of the same ledger is missing.
+func (l *ledger) isAheadOf(other *ledger) bool {
+	return l.Settled.After(other.Settled) || l.Begun.After(later(other.Begun, other.Settled))
+}
+
 // settle moves the cursor to t.
 func (l *ledger) settle(t time.Time) {
 	for l.Settled = t; len(l.Eras) > 1 && l.Eras[1].From.Before(t); {

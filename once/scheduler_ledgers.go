@@ -18,7 +18,8 @@ import (
 //
 //	the job                                                       the reconciliation
 //	------------------------------------------------------------  ------------------------------------------------
-//	had a ledger that the store has lost, or set back             writes back the one that the replica remembers
+//	had a ledger that the store has lost, or set back             writes back the one that the replica remembers,
+//	                                                                and deletes a stale copy of another version
 //	has none, but another version has                             moves it here once that version has no replica
 //	has no Task.InOrder here                                      does nothing; a run ends the order
 //	has none, and a replica of 0.11.0 or of another version       warns, and runs the job without the order
@@ -45,6 +46,7 @@ func (g *reconciler) keepLedgers(ctx context.Context, s *scan, lost bool) (chang
 			g.ledgers.Delete(job)
 		}
 	}
+	stale := map[string]bool{}
 	for _, job := range slices.Sorted(maps.Keys(s.tasks)) {
 		var l, theirs *ledger
 		var holder version
@@ -60,7 +62,10 @@ func (g *reconciler) keepLedgers(ctx context.Context, s *scan, lost bool) (chang
 			}
 		}
 		if s.tasks[job].InOrder > 0 {
-			l = g.recall(job, l, theirs, lost)
+			l = g.recall(job, l, theirs, lost, s.lostAt)
+		}
+		if lost && l != nil && theirs != nil && l.Start.Equal(theirs.Start) && !theirs.isAheadOf(l) && s.Entry(ledgerKey(job)) == nil {
+			stale[holder.job] = true
 		}
 		switch {
 		case l == nil && theirs != nil && hostsWith(s.peers, holder.job) == nil:
@@ -80,16 +85,25 @@ func (g *reconciler) keepLedgers(ctx context.Context, s *scan, lost bool) (chang
 			}
 		}
 	}
+	for _, job := range slices.Sorted(maps.Keys(stale)) {
+		key := ledgerKey(job)
+		changes = append(changes, change{
+			job: job, conds: []store.Cond{unchanged(key, s.Entry(key))}, ops: []store.Op{store.Delete(key)},
+			loss: "cannot delete the outdated ledger of the job's former name",
+		})
+	}
 	return changes, waits, nil
 }
 
 // recall merges the stored ledger with the one that the replica remembers, and remembers the result. The argument theirs is the ledger of
 // another version. Both may be nil.
-func (g *reconciler) recall(job string, stored, theirs *ledger, lost bool) *ledger {
+func (g *reconciler) recall(job string, stored, theirs *ledger, lost bool, lostAt time.Time) *ledger {
 	known := g.knownLedger(job)
 	switch {
-	case known == nil, stored == nil && theirs != nil && theirs.Start.Equal(known.Start):
-	case lost && (stored == nil || known.Start.Before(stored.Start) || known.Start.Equal(stored.Start) && known.Settled.After(stored.Settled)):
+	case known == nil:
+	case stored == nil && theirs != nil && theirs.Start.Equal(known.Start) && (!lost || theirs.isAheadOf(known)): // it has moved there
+	case lost && (stored == nil || known.Start.Before(stored.Start) || known.Start.Equal(stored.Start) && known.Settled.After(stored.Settled)),
+		lost && known.Start.After(stored.Start) && known.Start.Before(lostAt): // the order has begun again since the backup
 		stored = new(*known)
 	case stored != nil && known.Start.Equal(stored.Start) && known.Settled.After(stored.Settled):
 		stored.settle(known.Settled)

@@ -93,7 +93,8 @@ func newReplica(stop context.Context, s *Scheduler) *replica {
 	r.versions.Store(new(map[string][]version))
 	r.idle = make(chan struct{})
 	r.memory.last, r.memory.requested = map[string]rememberedRun{}, map[string]bool{}
-	r.latest.byJob, r.startID, poller.losses.changed = map[string]Record{}, rand.Text()[:8], r.changed
+	r.latest.byJob, r.latest.versions = map[string]Record{}, map[string][]string{}
+	r.startID, poller.losses.changed = rand.Text()[:8], r.changed
 	r.audits.causes = map[string]knownCauses{}
 	r.audits.possibleMisses, r.auditReads = map[string]possibleMiss{}, make(chan struct{}, maxAuditReads)
 	return r

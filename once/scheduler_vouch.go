@@ -28,6 +28,9 @@ import (
 //	left well before our last read before the loss, and we saw no run         yes
 //	has dropped the job since, has died, is cut off, or runs release 0.11.0   no
 //
+// The job's other versions count too. The store may have lost their links, so a replica remembers all that it has known. Vouching for one
+// of them helps only if it is linked again, because a call would otherwise not read its record.
+//
 // Invariants:
 //
 //   - A replica remembers its own run before it calls the job's function, and its result before it writes that.
@@ -42,6 +45,8 @@ import (
 type latestRuns struct {
 	mu    sync.Mutex
 	byJob map[string]Record
+	// versions holds all names that have been versions of each job. Its slices are only appended to.
+	versions map[string][]string
 }
 
 // isAheadOf reports whether r has news that the record old, for the same time, is missing.
@@ -75,7 +80,24 @@ func (r *replica) forget(job string, token store.Revision) {
 func (l *latestRuns) keepOnly(old, next map[string]Task) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	maps.DeleteFunc(l.byJob, func(job string, _ Record) bool { return old[job].Work == nil && next[job].Work == nil })
+	isGone := func(job string) bool { return old[job].Work == nil && next[job].Work == nil }
+	maps.DeleteFunc(l.byJob, func(job string, _ Record) bool { return isGone(job) })
+	maps.DeleteFunc(l.versions, func(job string, _ []string) bool { return isGone(job) })
+}
+
+func (l *latestRuns) addVersion(job, other string) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if !slices.Contains(l.versions[job], other) {
+		l.versions[job] = append(l.versions[job], other)
+	}
+}
+
+// of returns the job's latest time, and all names that have been its versions.
+func (l *latestRuns) of(job string) (at time.Time, versions []string) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	return l.byJob[job].At, l.versions[job]
 }
 
 func (l *latestRuns) all() map[string]Record {
@@ -128,14 +150,20 @@ func (g *reconciler) writeBack(ctx context.Context, s *scan) (vouched time.Time,
 }
 
 // vouch implements replicas.
-func (r *replica) vouch(job string, d doubt) bool {
-	if d.loss.before.IsZero() || !r.restored.Load().lostAt.Equal(d.lostAt) {
+func (r *replica) vouch(job string, at time.Time, versions []version, d doubt) bool {
+	latest, others := r.latest.of(job) // the head of a restored ledger may be older, and nobody remembers its record
+	if latest.After(at) || d.loss.before.IsZero() || !r.restored.Load().lostAt.Equal(d.lostAt) {
 		return false
 	}
 	if d.runner == "" {
 		d.from = later(d.from, d.loss.before.Add(-lastCallTimeout)) // a last call begins after its replica has left
 	}
-	return r.fleet.allVouch(job, d)
+	for _, other := range others {
+		if !r.fleet.allVouch(other, slices.ContainsFunc(versions, func(v version) bool { return v.job == other }), d) {
+			return false
+		}
+	}
+	return r.fleet.allVouch(job, true, d)
 }
 
 // keptDepartures is how long a replica remembers each departure.
@@ -181,21 +209,23 @@ func (f *fleetView) noteDeparture(old, now *peer) {
 	f.departures = append(f.departures, d)
 }
 
-// allVouch reports whether all other replicas that have had the job since d.from vouch for the store, and d.runner is a replica.
-func (f *fleetView) allVouch(job string, d doubt) bool {
+// allVouch reports whether all other replicas that have had the job since d.from vouch for the store, and d.runner is a replica. Unless
+// the caller reads the job's records, there must be no such replica.
+func (f *fleetView) allVouch(job string, isRead bool, d doubt) bool {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	own, hash := f.filter.own, hashJob(job)
 	knowsRunner := d.runner == "" || d.runner == own.Member
+	counts := func(vouched time.Time) bool { return isRead && vouched.Equal(d.lostAt) }
 	for _, s := range f.replicas {
 		p := s.peer
-		if p == nil || p.Start != own.Start && p.has(job) && !p.Vouched.Equal(d.lostAt) {
+		if p == nil || p.Start != own.Start && p.has(job) && !counts(p.Vouched) {
 			return false
 		}
 		knowsRunner = knowsRunner || p.Member == d.runner
 	}
 	for _, left := range f.departures {
-		if _, had := left.jobs[hash]; had && left.start != own.Start && !left.at.Before(d.from) && !left.vouched.Equal(d.lostAt) {
+		if _, had := left.jobs[hash]; had && left.start != own.Start && !left.at.Before(d.from) && !counts(left.vouched) {
 			return false
 		}
 		knowsRunner = knowsRunner || left.member == d.runner

@@ -36,7 +36,8 @@ func (s *lossy) start(host string, tasks ...once.Task) *lossyReplica {
 	}
 	st := faultstore.New(handle)
 	scheduler, err := once.NewScheduler(st, once.SchedulerOptions{
-		Host: host, Member: lossyMember(host), Grace: 5 * time.Second, Warn: func(string, error) {}, Ended: func(string, once.Record, error) {},
+		Host: host, Scope: s.scope, Member: lossyMember(host), Grace: 5 * time.Second,
+		Warn: func(string, error) {}, Ended: func(string, once.Record, error) {},
 	})
 	noError(s.t, err)
 	noError(s.t, scheduler.Set(tasks))
@@ -167,6 +168,75 @@ func TestAReplicaDoesNotRepeatARunThatItHasMissed(t *testing.T) {
 }
 
 // The store goes down during a run, whose host therefore cannot record the result.
+// In a rollout that renames a job, the replica that has run it may have had the other name.
+func TestReplicaDoesNotRepeatMissedRunOfOtherVersion(t *testing.T) {
+	t.Parallel()
+	for _, fate := range []string{"alive", "stopped"} {
+		t.Run(fate, func(t *testing.T) {
+			afterEachLoss(t, func(t *testing.T, s *lossy, restart func()) {
+				var j journal
+				task := everyTwoMinutes(j.work("ran", 0, nil))
+				s.scope, task.Source.Digest = "shop", "1"
+				a := s.start("a", task)
+				until(t, "31m30s")
+				task.Name = "renamed"
+				b := s.start("b", task)
+				until(t, "31m59s")
+				heal := b.cutOff()
+				until(t, "32m10s")
+				if fate == "stopped" {
+					a.stop()
+				}
+				until(t, "32m12s")
+				s.crash()
+				until(t, "32m20s")
+				restart()
+				heal()
+				until(t, "33m30s")
+				j.expect(t, "ran")
+				until(t, "34m10s")
+				j.expect(t, "ran ran")
+			})
+		})
+	}
+}
+
+// The backup has another ledger than the one that the replica has used since.
+func TestRestoredLedgerRepeatsNoTime(t *testing.T) {
+	t.Parallel()
+	for name, change := range map[string]func(t *testing.T, task *once.Task, set func()){
+		"job was renamed": func(_ *testing.T, task *once.Task, _ func()) { task.Name = "renamed" },
+		"order began again": func(t *testing.T, task *once.Task, set func()) {
+			task.InOrder = 0
+			set()
+			until(t, "32m10s")
+			task.InOrder = once.DefaultBacklog
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			afterEachLoss(t, func(t *testing.T, s *lossy, restart func()) {
+				var j journal
+				task := everyTwoMinutes(j.work("ran", 0, nil))
+				s.scope, task.Source.Digest, task.InOrder = "shop", "1", once.DefaultBacklog
+				a := s.start("a", task)
+				set := func() { noError(t, a.Set([]once.Task{task})) }
+				until(t, "31m30s")
+				change(t, &task, set)
+				set()
+				until(t, "36m30s")
+				j.expect(t, "ran ran ran")
+				s.crash()
+				until(t, "36m40s")
+				restart()
+				until(t, "37m50s")
+				j.expect(t, "ran ran ran")
+				until(t, "38m10s")
+				j.expect(t, "ran ran ran ran")
+			})
+		})
+	}
+}
+
 func TestAResultThatOnlyItsHostKnowsIsWrittenBack(t *testing.T) {
 	afterEachLoss(t, func(t *testing.T, s *lossy, restart func()) {
 		var j journal
