@@ -26,7 +26,8 @@ import (
 //   - A pause that was lost or deleted has no tombstone, so it never lifts another.
 //   - A replica that lifts a pause copies the operator's tombstone. A new one would also cover a pause that the operator has given since.
 //   - A copy is as old as its original. Otherwise a copy that was made just after the operator lifted the pause under a third name would
-//     count as a new order, and pause all names again.
+//     count as a new order, and pause all names again. The exception is the first pause of a job that merges several lines: their
+//     tombstones are of unrelated pauses.
 
 // sharePauses writes the pauses that the scan shows to be missing, and lifts those that an operator has lifted under another name.
 func (g *reconciler) sharePauses(ctx context.Context, s *scan) error {
@@ -44,7 +45,7 @@ func (g *reconciler) sharePauses(ctx context.Context, s *scan) error {
 			if isPaused(job) == isPaused(other) || i >= mutual && isPaused(job) {
 				continue
 			}
-			if err := g.sharePause(ctx, job, other, i < mutual); errclass.Of(err).Rejected {
+			if err := g.sharePause(ctx, job, other, i < mutual, l.merges); errclass.Of(err).Rejected {
 				g.warnOnce(job, "pause "+other, fmt.Errorf("only one of this job and %q is paused; pause or unpause both: %w", other, err))
 			} else if err != nil {
 				return err
@@ -54,8 +55,9 @@ func (g *reconciler) sharePauses(ctx context.Context, s *scan) error {
 	return nil
 }
 
-// sharePause follows the table at the top of this file. Unless mutual is true, it leaves the other job as it is.
-func (g *reconciler) sharePause(ctx context.Context, job, other string, mutual bool) error {
+// sharePause follows the table at the top of this file. Unless mutual is true, it leaves the other job as it is. If merges is
+// true, the job's copy counts as a new order.
+func (g *reconciler) sharePause(ctx context.Context, job, other string, mutual, merges bool) error {
 	own, theirs := keyspace.PauseKey(job), keyspace.PauseKey(other)
 	inherited := false
 	err := orders.Update(ctx, g.st, requestTimeout, []string{own, theirs}, func(l store.Listing) ([]store.Op, error) {
@@ -67,7 +69,7 @@ func (g *reconciler) sharePause(ctx context.Context, job, other string, mutual b
 		if !keyspace.IsOperatorOrder(pause) || l.Entry(missing) != nil {
 			return nil, nil
 		}
-		value, given := copyOfPause(pause)
+		value, given := copyOfPause(pause, merges && missing == own)
 		ops := []store.Op{store.Put(missing, value, store.NoLease)}
 		if lifted := keyspace.DecodeLifted(l.Entry(keyspace.LiftedKey)); lifted.Covers(missing, given) {
 			lifted.Copy(missing, pause.Key)
@@ -86,7 +88,7 @@ func (g *reconciler) sharePause(ctx context.Context, job, other string, mutual b
 }
 
 // copyOfPause returns the value for a copy of the pause, and the revision at which an operator gave the order.
-func copyOfPause(pause *store.Entry) (value []byte, given store.Revision) {
+func copyOfPause(pause *store.Entry, asNew bool) (value []byte, given store.Revision) {
 	c, err := keyspace.DecodeControl(pause.Value)
 	if err != nil {
 		return pause.Value, pause.Modified
@@ -94,7 +96,11 @@ func copyOfPause(pause *store.Entry) (value []byte, given store.Revision) {
 	if c.CopyOf == 0 || c.CopyOf > pause.Modified || pause.Modified != pause.Created { // no copy, moved from another store, or given again
 		c.CopyOf = pause.Modified
 	}
-	return keyspace.Encode(c), c.CopyOf
+	given = c.CopyOf
+	if asNew {
+		c.CopyOf = 0
+	}
+	return keyspace.Encode(c), given
 }
 
 // watchOrders shows the store's handle every pause and drain, so that it can restore them after a loss. An idle replica doesn't poll them.

@@ -42,6 +42,8 @@ type lineage struct {
 	versions []version
 	// pausedAs lists the names whose pause the new job takes over once.
 	pausedAs []string
+	// merges means that the job is new, and may replace any of several lines.
+	merges bool
 	// since is when a predecessor with the same times got its schedule, or zero. The new job may run for later times.
 	since time.Time
 }
@@ -70,6 +72,12 @@ func (g *reconciler) findLineages(s *scan) map[string]*lineage {
 		if k := s.stored[job]; !isAbsent(k) {
 			all[job].succession = k.origin.succession
 			all[job].Follows = slices.DeleteFunc(slices.Clone(k.origin.Follows), func(old string) bool { return !s.mayLink(job, old) })
+		} else if k != nil { // the job returns while a replica from before its rollout is still running
+			for _, old := range k.origin.Follows {
+				if l := all[job]; s.mayLink(job, old) && hostsWith(s.peers, old) != nil {
+					l.Follows, l.Generation = append(l.Follows, old), max(l.Generation, s.stored[old].origin.Generation+1)
+				}
+			}
 		}
 	}
 	g.setVersions(s, all)
@@ -114,10 +122,10 @@ func anyLacks(peers []peer, job string) bool {
 
 // absentees returns the jobs that may be predecessors. It omits those that only matter to a new job, unless there is one.
 func (g *reconciler) absentees(s *scan, all map[string]*lineage) (found []absentee) {
-	creates, linked, digests := false, map[string]bool{}, map[string]bool{}
+	creates, linked, digests := false, map[string]bool{}, map[digestHash]string{}
 	for job, l := range all {
 		if isAbsent(s.stored[job]) {
-			creates, digests[s.tasks[job].Source.Digest] = true, true
+			creates, digests[hashDigest(s.tasks[job].Source.Digest)] = true, s.tasks[job].Source.Digest
 			continue
 		}
 		for _, v := range l.versions {
@@ -127,14 +135,19 @@ func (g *reconciler) absentees(s *scan, all map[string]*lineage) (found []absent
 	for _, job := range slices.Sorted(maps.Keys(s.stored)) {
 		_, kept := s.tasks[job]
 		a := absentee{jobKeys: s.stored[job]}
-		renamed := a.origin.Digest != "" && digests[a.origin.Digest]
+		renamed := digests[hashDigest(a.origin.Digest)] != ""
 		if kept || a.origin.Format > format || !renamed && (a.isRetired() || a.origin.Scope != g.opts.Scope) {
 			continue
 		}
 		h := hashJob(job)
 		for _, p := range s.peers {
-			if _, has := p.digests[h]; has {
+			theirs, has := p.digests[h]
+			if has {
 				a.holders, a.times = append(a.holders, p), p.schedules[h]
+			}
+			if !renamed && digests[theirs] != "" { // its replicas disagree, and the store has the other digest
+				a.jobKeys, renamed = new(*a.jobKeys), true
+				a.origin.Digest = digests[theirs]
 			}
 		}
 		if !creates && a.holders == nil {
@@ -216,6 +229,7 @@ func (g *reconciler) findPredecessors(s *scan, job string, l *lineage, absentees
 		found[sameDigest] = slices.DeleteFunc(found[sameDigest], func(a absentee) bool { return !hasSameTimes(a) })
 	}
 	matches, likeness := bestMatches(found, place)
+	l.merges = isNew && likeness == edited && len(matches) > 1
 	var follows []string
 	for _, a := range matches {
 		linked := likeness > sameTimes && g.opts.Scope != ""

@@ -9,6 +9,7 @@ import (
 
 	"github.com/tenure-go/tenure"
 	"github.com/tenure-go/tenure/once"
+	"github.com/tenure-go/tenure/store/faultstore"
 )
 
 // In these tests a task is "NAME ID DIGEST". An unnamed crontab line has both, a named line has only a digest, and a typical Go task has
@@ -121,6 +122,46 @@ func TestVersionsSharePausesAndUnpauses(t *testing.T) {
 		f.app("c", "s", "tock  1")
 		f.expectPaused("")
 	})
+}
+
+// The new line may replace either of two lines. An earlier unpause of one says nothing about the pause of the other.
+func TestUnpauseOfAnotherLineLiftsNoInheritedPause(t *testing.T) {
+	inFleet(t, func(t *testing.T, f *fleet) {
+		f.app("a", "s", "x x 1", "y y 2")
+		pass(time.Minute)
+		noError(t, tenure.NewView(f.st, "s/x").Pause(t.Context(), tenure.Reason{}))
+		noError(t, tenure.NewView(f.st, "s/y").Pause(t.Context(), tenure.Reason{}))
+		noError(t, tenure.NewView(f.st, "s/y").Unpause(t.Context()))
+		f.app("b", "s", "z z 3")
+		f.expectPaused("s/x s/y s/z")
+		noError(t, tenure.NewView(f.st, "s/z").Unpause(t.Context()))
+		f.expectPaused("")
+	})
+}
+
+// One rollout changes a named line's command and another its name, and a replica from before both is still running.
+func TestEachTimeRunsOnceInOverlappingRollouts(t *testing.T) {
+	for name, second := range map[string]string{"command first": "tick  2", "name first": "tock  1"} {
+		t.Run(name, func(t *testing.T) {
+			inFleet(t, func(t *testing.T, f *fleet) {
+				a := f.app("a", "s", "tick  1")
+				pass(time.Minute)
+				b := f.app("b", "s", second)
+				pass(time.Minute)
+				if name == "name first" {
+					b.stop()
+				} else {
+					b.st.Inject(faultstore.Fault{Kind: faultstore.Stall})
+				}
+				pass(time.Minute)
+				a.set("tick  1", "other  3") // the stored source is now a's
+				pass(time.Minute)
+				f.app("c", "s", "tock  2", "other  3")
+				until(t, "1h10m")
+				f.expect("s/other@1 s/tick@1")
+			})
+		})
+	}
 }
 
 func TestLinesWithTheSameCommandKeepTheirOwnPauses(t *testing.T) {
