@@ -64,8 +64,13 @@ func (g *reconciler) keepLedgers(ctx context.Context, s *scan, lost bool) (chang
 		if s.tasks[job].InOrder > 0 {
 			l = g.recall(job, l, theirs, lost, s.lostAt)
 		}
-		if lost && l != nil && theirs != nil && l.Start.Equal(theirs.Start) && !theirs.isAheadOf(l) && s.Entry(ledgerKey(job)) == nil {
-			stale[holder.job] = true
+		if lost && l != nil && s.Entry(ledgerKey(job)) == nil {
+			_, versions := g.latest.of(job) // the store may have lost the links
+			for _, other := range versions {
+				if k := s.stored[other]; k != nil && k.ledger != nil && s.lineages[other] == nil && k.ledger.Start.Equal(l.Start) && !k.ledger.isAheadOf(l) {
+					stale[other] = true
+				}
+			}
 		}
 		switch {
 		case l == nil && theirs != nil && hostsWith(s.peers, holder.job) == nil:

@@ -205,7 +205,8 @@ func TestReplicaDoesNotRepeatMissedRunOfOtherVersion(t *testing.T) {
 func TestRestoredLedgerRepeatsNoTime(t *testing.T) {
 	t.Parallel()
 	for name, change := range map[string]func(t *testing.T, task *once.Task, set func()){
-		"job was renamed": func(_ *testing.T, task *once.Task, _ func()) { task.Name = "renamed" },
+		"job was renamed":              func(_ *testing.T, task *once.Task, _ func()) { task.Name = "renamed" },
+		"job was renamed in a rollout": func(_ *testing.T, task *once.Task, _ func()) { task.Name = "renamed" },
 		"order began again": func(t *testing.T, task *once.Task, set func()) {
 			task.InOrder = 0
 			set()
@@ -222,7 +223,13 @@ func TestRestoredLedgerRepeatsNoTime(t *testing.T) {
 				set := func() { noError(t, a.Set([]once.Task{task})) }
 				until(t, "31m30s")
 				change(t, &task, set)
-				set()
+				if strings.HasSuffix(name, "rollout") {
+					s.start("b", task)
+					pass(time.Second)
+					a.stop()
+				} else {
+					set()
+				}
 				until(t, "36m30s")
 				j.expect(t, "ran ran ran")
 				s.crash()
@@ -232,6 +239,15 @@ func TestRestoredLedgerRepeatsNoTime(t *testing.T) {
 				j.expect(t, "ran ran ran")
 				until(t, "38m10s")
 				j.expect(t, "ran ran ran ran")
+				st := s.open()
+				defer st.Close()
+				jobs, err := once.Jobs(t.Context(), st)
+				noError(t, err)
+				for _, job := range jobs {
+					if job.Owed > 0 {
+						t.Errorf("%s has %d outstanding times: %s", job.Name, job.Owed, job.Blocked)
+					}
+				}
 			})
 		})
 	}
