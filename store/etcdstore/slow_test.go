@@ -54,7 +54,7 @@ func TestLateAnswerRestoresRetiredConnection(t *testing.T) {
 		defer s.conns.mu.Unlock()
 		return s.conns.users[old] > 1
 	})
-	time.Sleep(redialAfter)
+	time.Sleep(redialAfter) // only a slow answer counts
 	s.conns.retire(s.ctx)
 	gateway.Heal()
 	testenv.Check(t, <-answered)
