@@ -30,9 +30,9 @@ func (p probe) mayWork() bool { return p.err == nil }
 func (p probe) doubtful(timeline uint64) bool { return p.stalled || p.behind(timeline) }
 
 // replaces reports whether p is a better choice than a host that comes earlier in the search. Normally the higher timeline wins, but the
-// timelines of a logical publisher and its subscriber cannot be compared.
+// timelines of a logical publisher and its subscriber cannot be compared. A synchronous primary that has its standbys still has members.
 func (p probe) replaces(earlier probe, timeline uint64) bool {
-	if p.role != noLogicalRole && !earlier.doubtful(timeline) || p.role == logicalSubscriber && earlier.role != logicalSubscriber {
+	if (p.role != noLogicalRole || earlier.waits) && !earlier.doubtful(timeline) || p.role == logicalSubscriber && earlier.role != logicalSubscriber {
 		return false
 	}
 	return p.timeline > earlier.timeline

@@ -15,12 +15,15 @@ func TestTheChoiceBetweenTwoHosts(t *testing.T) {
 		p.stalled = true
 		return p
 	}
+	synchronous := up(noLogicalRole, 1)
+	synchronous.waits = true
 	for name, c := range map[string]struct {
 		first, second probe
 		want          int
 		final         bool
 	}{
 		"a primary waits for no silent host":          {probe{}, up(noLogicalRole, 1), 1, true},
+		"a synchronous primary keeps its members":     {synchronous, up(noLogicalRole, 2), 0, true},
 		"a subscriber waits":                          {probe{}, up(logicalSubscriber, 1), 1, false},
 		"a publisher waits":                           {probe{}, up(logicalPublisher, 1), 1, false},
 		"the first host waits for no other":           {up(logicalSubscriber, 1), probe{}, 0, true},
