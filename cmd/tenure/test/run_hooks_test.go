@@ -267,6 +267,14 @@ func TestAnElectedHookThatHangsIsKilledAndRefusesTheTerm(t *testing.T) {
 	w.expectEmpty()
 }
 
+func TestStopDuringLostHookAfterTimeoutExitsWithZero(t *testing.T) {
+	t.Parallel()
+	w := newWorld(t)
+	a := w.hooked("a", "--hook-timeout", "3s", "--on-elected", "sleep 1000", "--on-lost", "echo undoes; sleep 1")
+	a.stdout.await(a, "undoes")
+	a.ends()
+}
+
 // TestACleanEndStopsTheElectedHookFirst checks that the end of a term first stops the elected hook,
 // and that the seat is handed over only after that.
 func TestACleanEndStopsTheElectedHookFirst(t *testing.T) {

@@ -25,8 +25,8 @@ func LongestEnd(timeout time.Duration) time.Duration { return timeout + 2*Grace 
 // errNotBegun means that the term ended before its Elected hook began.
 var errNotBegun = errors.New("the term ended before its hook began")
 
-// errTimedOut means that a hook was stopped at its timeout.
-var errTimedOut = errors.New("stopped, because it has not ended")
+// ErrTimedOut means that a hook was stopped at its timeout.
+var ErrTimedOut = errors.New("stopped, because it has not ended")
 
 // execute runs the hook of a job. When it returns, the hook's whole process group has ended.
 func (r *Runner) execute(j *job) error {
@@ -90,7 +90,7 @@ func (r *Runner) verdict(j *job, exit guard.Exit, timedOut bool) error {
 	case j.over():
 		return nil
 	case timedOut:
-		return fmt.Errorf("%w within %v", errTimedOut, r.conf.Timeout)
+		return fmt.Errorf("%w within %v", ErrTimedOut, r.conf.Timeout)
 	case j.superseded():
 		return nil
 	case exit.Killed == guard.ByLoss:

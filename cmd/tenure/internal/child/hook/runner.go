@@ -197,7 +197,7 @@ func (r *Runner) run() {
 				r.armGuard(j.term)
 			}
 			err := r.execute(j)
-			if j.kind == Elected && errors.Is(err, errTimedOut) { // it may have promoted this host already
+			if j.kind == Elected && errors.Is(err, ErrTimedOut) { // it may have promoted this host already
 				undo := newJob(Lost)
 				undo.term, undo.reason = j.term, "on-elected: "+err.Error()
 				r.report(undo, r.execute(undo))

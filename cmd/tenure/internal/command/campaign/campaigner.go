@@ -129,6 +129,9 @@ func (c *campaigner) campaign(ctx context.Context) error {
 	err = callbacks.Run(ctx, m.Member, c.election, tenure.LeadOptions{
 		Priority: c.flags.Priority, DrainTimeout: hook.LongestEnd(c.flags.timeout),
 	})
+	if run.Err() != nil && errors.Is(err, hook.ErrTimedOut) { // the signal arrived during --on-lost, and the timeout has been reported
+		err = nil
+	}
 	cancel()
 	return errors.Join(err, <-observed, m.Close())
 }
