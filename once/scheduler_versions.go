@@ -90,9 +90,9 @@ func (g *reconciler) publishVersions(s *scan) {
 	g.linked = nil
 	for job, l := range s.lineages {
 		g.linked = append(g.linked, l.Follows...)
+		g.latest.noteVersions(s, job)
 		for _, v := range l.versions {
 			versions[job] = append(versions[job], v)
-			g.latest.addVersion(job, v.job)
 			if hosts := hostsWith(s.peers, v.job); v.older && hosts != nil {
 				g.warnOnce(job, "follows "+v.job, fmt.Errorf("the job replaces %q, and leaves its times to that job while host %q has it; unless this is "+
 					"a rollout, give each application its own name (--name of tenure cron, or the scope of a scheduler)", v.job, hosts[0]))

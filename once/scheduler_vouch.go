@@ -45,7 +45,7 @@ import (
 type latestRuns struct {
 	mu    sync.Mutex
 	byJob map[string]Record
-	// versions holds all names that have been versions of each job. Its slices are only appended to.
+	// versions holds the names that are versions of each job, or were until the store lost the link. Its slices are never modified.
 	versions map[string][]string
 }
 
@@ -85,11 +85,18 @@ func (l *latestRuns) keepOnly(old, next map[string]Task) {
 	maps.DeleteFunc(l.versions, func(job string, _ []string) bool { return isGone(job) })
 }
 
-func (l *latestRuns) addVersion(job, other string) {
+// noteVersions adds the job's current versions, and forgets those that the scan shows to be different jobs.
+func (l *latestRuns) noteVersions(s *scan, job string) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	if !slices.Contains(l.versions[job], other) {
-		l.versions[job] = append(l.versions[job], other)
+	names := slices.DeleteFunc(slices.Clone(l.versions[job]), func(other string) bool { return s.stored[other] != nil && !s.mayLink(job, other) })
+	for _, v := range s.lineages[job].versions {
+		if !slices.Contains(names, v.job) {
+			names = append(names, v.job)
+		}
+	}
+	if names != nil {
+		l.versions[job] = names
 	}
 }
 

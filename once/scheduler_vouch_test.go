@@ -201,6 +201,28 @@ func TestReplicaDoesNotRepeatMissedRunOfOtherVersion(t *testing.T) {
 	}
 }
 
+// Once a replica has both jobs, they are different ones, and one of them no longer keeps replicas from vouching for the other.
+func TestTimeInOutageRunsAfterLinkHasEnded(t *testing.T) {
+	afterEachLoss(t, func(t *testing.T, s *lossy, restart func()) {
+		var j journal
+		old, renamed := everyTwoMinutes(nothing), everyTwoMinutes(j.work("ran", 0, nil))
+		s.scope, old.Source.Digest, renamed.Source.Digest, renamed.Name = "shop", "1", "1", "renamed"
+		replicas := []*lossyReplica{s.start("a", old), s.start("b", old)}
+		for _, tasks := range [][]once.Task{{renamed}, {old, renamed}} {
+			pass(2 * time.Second)
+			for _, r := range replicas {
+				noError(t, r.Set(tasks))
+			}
+		}
+		until(t, "31m58s")
+		s.crash()
+		until(t, "32m20s")
+		restart()
+		until(t, "33m")
+		j.expect(t, "ran")
+	})
+}
+
 // The backup has another ledger than the one that the replica has used since.
 func TestRestoredLedgerRepeatsNoTime(t *testing.T) {
 	t.Parallel()
