@@ -295,6 +295,37 @@ func TestInOrder(t *testing.T) {
 			sleepUntil("02:30")
 			b.wantWell()
 		}, runs: "00:10 01:10 02:10"},
+		"a late result under the old name races with the rename": {play: func(b *billing) {
+			b.fails = "01:10"
+			b.serve("10", "01:30")
+			b.name = "bill"
+			b.editBefore(keyspace.JobLedgerKey("shop/bill"), keyspace.RunsOf("shop/invoice"), `"state":"failed"`, `"state":"done"`)
+			b.serve("10", "02:30")
+			b.wantWell()
+		}, runs: "00:10 01:10 02:10"},
+		"a change of the ledger races with the start of a run": {play: func(b *billing) {
+			b.mustDo("00:10")
+			b.editBefore(keyspace.RunsOf("shop/invoice"), keyspace.JobLedgerKey("shop/invoice"), `"eras":`,
+				`"skips":[{"from":"2000-01-01T02:10:00Z","to":"2000-01-01T02:10:00Z"}],"eras":`)
+			b.mustDo("01:10", "03:10")
+		}, runs: "00:10 01:10 03:10"},
+		"a skip races with a change of the schedule": {play: func(b *billing) {
+			b.serve("10", "00:30")
+			b.editBefore(keyspace.JobLedgerKey("shop/invoice"), keyspace.JobLedgerKey("shop/invoice"), `"eras":`,
+				`"skips":[{"from":"2000-01-01T01:20:00Z","to":"2000-01-01T01:20:00Z"}],"eras":`)
+			b.serve("20", "02:30")
+		}, runs: "00:10 02:20"},
+		"a ledger that is written back races with the rename": {play: func(b *billing) {
+			b.serve("10", "00:30")
+			old, key := keyspace.DataPrefix+keyspace.JobLedgerKey("shop/invoice"), keyspace.DataPrefix+keyspace.JobLedgerKey("shop/bill")
+			b.st = &overtaken{Store: faultstore.New(b.st), match: changes(key), act: func() {
+				l, err := b.st.List(b.t.Context(), store.Keys(old))
+				noError(b.t, err)
+				b.commit(store.Put(key, []byte(strings.ReplaceAll(string(l.Entries[0].Value), `"settled":"2000-01-01T00:00`, `"settled":"2000-01-01T01:10`)), store.NoLease))
+			}}
+			b.name = "bill"
+			b.serve("10", "02:30")
+		}, runs: "00:10 02:10"},
 		"rename in an outage, and a rollback": {play: func(b *billing) {
 			b.serve("10", "00:30")
 			sleepUntil("02:30")
@@ -332,6 +363,12 @@ func TestInOrder(t *testing.T) {
 				b.t.Errorf("%+v", j)
 			}
 		}, runs: "00:10 02:20", missed: "01:10"},
+		"a write of the schedule races with the end of the order": {play: func(b *billing) {
+			b.serve("10", "00:30")
+			b.inOrder = 0
+			defer b.editBefore(keyspace.RunsOf("shop/invoice"), keyspace.JobSpecKey("shop/invoice"), `"host":"`, `"host":"other-`)()
+			b.serve("10", "01:30")
+		}, runs: "00:10 01:10"},
 		"a replica of 0.11.0 delays the order": {play: func(b *billing) {
 			stop := b.start("10")
 			sleepUntil("00:01")
@@ -491,6 +528,25 @@ func TestInOrder(t *testing.T) {
 					}
 				})
 			})
+		}
+	}
+}
+
+// editBefore replaces text in the values under the prefix, just before the first commit that writes a key under the prefix trigger.
+// The result checks that the edit has survived.
+func (b *billing) editBefore(trigger, prefix, text, with string) (check func()) {
+	b.st = &overtaken{Store: faultstore.New(b.st), match: changes(keyspace.DataPrefix + trigger), act: func() {
+		l, err := b.st.List(b.t.Context(), store.Prefix(keyspace.DataPrefix+prefix))
+		noError(b.t, err)
+		for _, e := range l.Entries {
+			b.commit(store.Put(e.Key, []byte(strings.Replace(string(e.Value), text, with, 1)), store.NoLease))
+		}
+	}}
+	return func() {
+		l, err := b.st.List(b.t.Context(), store.Prefix(keyspace.DataPrefix+prefix))
+		noError(b.t, err)
+		if got := string(l.Entries[0].Value); !strings.Contains(got, with) {
+			b.t.Errorf("the edit is lost: %s", got)
 		}
 	}
 }

@@ -91,11 +91,7 @@ func (g *reconciler) keepLedgers(ctx context.Context, s *scan, lost bool) (chang
 		}
 	}
 	for _, job := range slices.Sorted(maps.Keys(stale)) {
-		key := ledgerKey(job)
-		changes = append(changes, change{
-			job: job, conds: []store.Cond{unchanged(key, s.Entry(key))}, ops: []store.Op{store.Delete(key)},
-			loss: "cannot delete the outdated ledger of the job's former name",
-		})
+		changes = append(changes, change{job: job, ops: []store.Op{store.Delete(ledgerKey(job))}, loss: "cannot delete the job's outdated ledger"})
 	}
 	return changes, waits, nil
 }
