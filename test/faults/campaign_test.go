@@ -313,7 +313,7 @@ func (g *campaign) transfer(m *member) string {
 	return fmt.Sprintf("transfers from %s to %s", m.release(), target.release())
 }
 
-// depose takes a shard from a function that hangs until the next term has begun. The old member runs a command, which it can kill.
+// depose takes a shard from a function that hangs, so its process exits and is restarted. The old member runs a command, which it can kill.
 func (g *campaign) depose(m *member) string {
 	work := g.next(workedShard, m, "")
 	if m.Released == "" {
@@ -322,6 +322,14 @@ func (g *campaign) depose(m *member) string {
 	}
 	g.operate(func(ctx context.Context, st store.Store) error { return shard.Depose(ctx, st, group, work.Seat) })
 	g.successor(work)
+	if m.Released == "" {
+		select {
+		case <-m.process.Ended():
+		case <-time.After(g.limit()):
+			g.t.Fatalf("%s still runs, although its deposed shard has a new holder\n%s", m.ID, story(g.all()))
+		}
+		g.live[slices.Index(g.live, m)] = g.start(m.spec)
+	}
 	return "depositions of a shard, " + m.release()
 }
 

@@ -239,7 +239,7 @@ func (o storeOutage) outlast(t *testing.T, s *storeenv.Store, ttl, heartbeat, le
 	url, away := o.prepare(t, s)
 	var members [2]*outlaster
 	for i, id := range []string{"a", "b"} {
-		m, err := joinOutlaster(ctx, url, tenure.Options{ID: id, TTL: ttl, Heartbeat: heartbeat})
+		m, err := joinOutlaster(ctx, url, tenure.Options{ID: id, TTL: ttl, Heartbeat: heartbeat, Margin: time.Second}) // as in the command
 		if err != nil {
 			return fmt.Errorf("%s does not join: %w", id, err)
 		}
