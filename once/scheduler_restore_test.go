@@ -1,9 +1,11 @@
 package once_test
 
 import (
+	"bytes"
 	"context"
 	"fmt"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -74,6 +76,42 @@ func TestReplicasRestorePausesAndLastRunsInAnEmptiedStore(t *testing.T) {
 		noError(t, err)
 		heal()
 		expect("")
+	})
+}
+
+// Another host writes back a later result after the replica has found the record missing.
+func TestRestoredRunOverwritesNoNewerRecord(t *testing.T) {
+	overSmall(t, func(t *testing.T, server small, hosts []*host) {
+		var live sync.WaitGroup
+		defer live.Wait()
+		ctx, stop := context.WithCancel(t.Context())
+		defer stop()
+		h, other, runs := hosts[0], hosts[1], keyspace.DataPrefix+keyspace.HandRunsOf("job")
+		var success atomic.Pointer[store.Op]
+		h.before(t, func(c faultstore.Call) bool { return success.Load() != nil && changes(runs)(c) }, func() {
+			_, err := other.Commit(ctx, store.Tx{Then: []store.Op{*success.Load()}})
+			noError(t, err)
+		})
+		pass(10 * time.Minute)
+		s, err := once.NewScheduler(h, once.SchedulerOptions{Member: h.opts.Member})
+		noError(t, err)
+		noError(t, s.Set([]once.Task{{Name: "job", Schedule: once.Every(24 * time.Hour), Work: exits(1, "")}}))
+		live.Go(func() { _ = s.Run(ctx) }) // the test looks at the store
+		pass(time.Second)
+		_, err = once.Request(ctx, other, "job", true)
+		noError(t, err)
+		pass(10 * time.Second)
+		l, err := other.List(ctx, store.Prefix(runs))
+		noError(t, err)
+		failure := l.Entries[0]
+		success.Store(new(store.Put(failure.Key, bytes.Replace(failure.Value, []byte(`"state":"failed"`), []byte(`"state":"done"`), 1), store.NoLease)))
+		server.forget(t)
+		pass(time.Minute)
+		j, err := once.ReadJob(ctx, other, "job")
+		noError(t, err)
+		if j.Failed() {
+			t.Errorf("the failure has replaced the success: %+v", j)
+		}
 	})
 }
 
