@@ -10,6 +10,7 @@ import (
 
 	"github.com/tenure-go/tenure"
 	"github.com/tenure-go/tenure/internal/election/memberapi"
+	"github.com/tenure-go/tenure/internal/format/cut"
 	"github.com/tenure-go/tenure/internal/format/keyspace"
 	"github.com/tenure-go/tenure/internal/format/keyspace/jobrecord"
 	"github.com/tenure-go/tenure/store"
@@ -167,7 +168,7 @@ func (t *turn) markCutOff(ctx context.Context, r Record, begun *store.Entry) {
 // tail returns the last MaxOutput bytes of text, as valid UTF-8.
 func tail(text string) string {
 	text = strings.ToValidUTF8(text[max(len(text)-2*MaxOutput, 0):], "\uFFFD")
-	return strings.ToValidUTF8(text[max(len(text)-MaxOutput, 0):], "") // drop a partial character at the start
+	return cut.Tail(text, MaxOutput)
 }
 
 // whyCutOff returns the error text to store for a run whose context was canceled.

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/tenure-go/tenure"
+	"github.com/tenure-go/tenure/internal/format/cut"
 	"github.com/tenure-go/tenure/internal/format/keyspace"
 	"github.com/tenure-go/tenure/internal/format/keyspace/jobrecord"
 	"github.com/tenure-go/tenure/internal/format/name"
@@ -139,7 +140,7 @@ func (r Record) hangs(now time.Time) bool {
 func (r Record) encodeWithin(size int) []byte {
 	r.Note = ""
 	for r.Error != "" && len(r.encode()) > size {
-		r.Error = strings.ToValidUTF8(r.Error[:len(r.Error)-1], "")
+		r.Error = cut.Head(r.Error, len(r.Error)-1)
 	}
 	if len(r.encode()) > size {
 		r.earlier = ""
@@ -175,11 +176,7 @@ func shorten(text string) string { return head(text, maxError) }
 
 // head truncates text to size bytes of valid UTF-8.
 func head(text string, size int) string {
-	text = strings.ToValidUTF8(text, "\uFFFD")
-	if len(text) > size {
-		text = strings.ToValidUTF8(text[:size], "") // drop a partial character at the end
-	}
-	return text
+	return cut.Head(strings.ToValidUTF8(text, "\uFFFD"), size)
 }
 
 // lastBegun returns the run that started last, or the zero Record. It compares tokens instead of revisions, because the newest write may be

@@ -5,10 +5,10 @@ import (
 	"errors"
 	"math"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/tenure-go/tenure/internal/concurrency/retry"
+	"github.com/tenure-go/tenure/internal/format/cut"
 	"github.com/tenure-go/tenure/internal/format/keyspace"
 	"github.com/tenure-go/tenure/internal/secrets/redact"
 	"github.com/tenure-go/tenure/store"
@@ -62,7 +62,7 @@ func (f failure) after(err error, member string, lasted time.Duration) failure {
 		f.Since = time.Now().UTC()
 	}
 	text := redact.Failure(err.Error())
-	f.Error, f.Member, f.Lasted = strings.ToValidUTF8(text[:min(len(text), maxError)], ""), member, lasted
+	f.Error, f.Member, f.Lasted = cut.Head(text, maxError), member, lasted
 	f.Setbacks, f.Failures = oneMore(f.Setbacks), oneMore(f.Failures)
 	return f
 }

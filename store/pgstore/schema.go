@@ -6,6 +6,7 @@ import (
 
 	"github.com/jackc/pgx/v5"
 
+	"github.com/tenure-go/tenure/internal/format/cut"
 	"github.com/tenure-go/tenure/store/pgstore/internal/connpool"
 )
 
@@ -63,6 +64,5 @@ func channel(schema string) string {
 		return schema
 	}
 	const longest = 63 // PostgreSQL's limit for names, in bytes
-	name := DefaultSchema + "/" + schema
-	return strings.ToValidUTF8(name[:min(len(name), longest)], "")
+	return cut.Head(DefaultSchema+"/"+schema, longest)
 }

@@ -9,8 +9,8 @@ import (
 	"slices"
 	"strings"
 	"time"
-	"unicode/utf8"
 
+	"github.com/tenure-go/tenure/internal/format/cut"
 	"github.com/tenure-go/tenure/internal/format/keyspace"
 	"github.com/tenure-go/tenure/store"
 )
@@ -61,14 +61,11 @@ func moment(t time.Time) time.Time { return t.UTC().Truncate(time.Millisecond) }
 // shortened returns a text as valid UTF-8 of at most MaxText bytes.
 func shortened(text string) string {
 	const more = "..."
+	text = strings.ToValidUTF8(text, "?")
 	if len(text) > MaxText {
-		end := MaxText - len(more)
-		for end > 0 && !utf8.RuneStart(text[end]) {
-			end--
-		}
-		text = text[:end] + more
+		return cut.Head(text, MaxText-len(more)) + more
 	}
-	return strings.ToValidUTF8(text, "?") // never makes the text longer
+	return text
 }
 
 // Record is the stored history of an election: its last terms, in the order of their tokens.

@@ -1,10 +1,10 @@
 package unstopped
 
 import (
-	"strings"
 	"sync"
 	"time"
 
+	"github.com/tenure-go/tenure/internal/format/cut"
 	"github.com/tenure-go/tenure/internal/format/keyspace"
 	"github.com/tenure-go/tenure/internal/format/leasedkey"
 	"github.com/tenure-go/tenure/store"
@@ -45,9 +45,7 @@ func (r *Reporter) Set(election, reason string) (changed bool) {
 
 // SetSince is like Set, for work that should have stopped at the given time.
 func (r *Reporter) SetSince(election, reason string, since time.Time) (changed bool) {
-	if len(reason) > MaxReason {
-		reason = strings.ToValidUTF8(reason[:MaxReason], "") + "..."
-	}
+	reason = cut.Ellipsis(reason, MaxReason)
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	switch f, known := r.work[election]; {

@@ -14,6 +14,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/tenure-go/tenure"
+	"github.com/tenure-go/tenure/internal/format/cut"
 )
 
 // OrderFlags are the flags of all commands that affect other members.
@@ -89,5 +90,5 @@ func Operator() string {
 	if host, err := os.Hostname(); err == nil && host != "" {
 		name += "@" + host
 	}
-	return strings.ToValidUTF8(name[:min(len(name), tenure.MaxReason)], "")
+	return cut.Head(name, tenure.MaxReason)
 }

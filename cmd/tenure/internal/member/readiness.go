@@ -10,6 +10,7 @@ import (
 	"sync"
 
 	"github.com/tenure-go/tenure"
+	"github.com/tenure-go/tenure/internal/format/cut"
 	"github.com/tenure-go/tenure/internal/format/leasedkey"
 	"github.com/tenure-go/tenure/internal/format/readiness"
 	"github.com/tenure-go/tenure/internal/secrets/redact"
@@ -42,10 +43,7 @@ func (r *Readiness) Set(topic, reason string) (changed bool) {
 	default:
 		r.reasons[topic] = reason
 	}
-	r.report.NotReady = redact.FailureHead(r.textLocked(""), maxNotReady)
-	if len(r.report.NotReady) > maxNotReady {
-		r.report.NotReady = strings.ToValidUTF8(r.report.NotReady[:maxNotReady], "") + "..."
-	}
+	r.report.NotReady = cut.Ellipsis(redact.FailureHead(r.textLocked(""), maxNotReady), maxNotReady)
 	r.key.Set(r.report)
 	return true
 }

@@ -11,6 +11,7 @@ import (
 
 	"github.com/tenure-go/tenure"
 	"github.com/tenure-go/tenure/cluster"
+	"github.com/tenure-go/tenure/internal/format/cut"
 	"github.com/tenure-go/tenure/internal/format/name"
 	"github.com/tenure-go/tenure/internal/format/unstopped"
 	"github.com/tenure-go/tenure/internal/status/electionhealth"
@@ -266,10 +267,4 @@ func (e *election) hasNodes() bool {
 }
 
 // troubleText returns err's text, truncated to maxTrouble bytes, because err may join one error for each election.
-func troubleText(err error) string {
-	text := err.Error()
-	if len(text) > maxTrouble {
-		text = strings.ToValidUTF8(text[:maxTrouble], "") + "..."
-	}
-	return text
-}
+func troubleText(err error) string { return cut.Ellipsis(err.Error(), maxTrouble) }

@@ -9,6 +9,7 @@ import (
 
 	"github.com/tenure-go/tenure/cmd/tenure/internal/member/systemd"
 	"github.com/tenure-go/tenure/cmd/tenure/internal/stores"
+	"github.com/tenure-go/tenure/internal/format/cut"
 )
 
 // These are the variables that Tenure sets for a child. Each holds "NAME=", to which the caller appends the value.
@@ -76,7 +77,7 @@ const maxValue = 32 << 10
 // Value makes text safe for an environment variable by truncating it and replacing NUL bytes.
 func Value(text string) string {
 	if len(text) > maxValue {
-		text = strings.ToValidUTF8(text[:maxValue], "")
+		text = cut.Head(text, maxValue)
 	}
 	return strings.ReplaceAll(text, "\x00", "\uFFFD")
 }

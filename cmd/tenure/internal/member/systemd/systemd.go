@@ -11,6 +11,8 @@ import (
 	"time"
 
 	"github.com/coreos/go-systemd/v22/daemon"
+
+	"github.com/tenure-go/tenure/internal/format/cut"
 )
 
 // variables lists the environment variables that systemd sets for this process alone. A child that inherited them could send notifications
@@ -79,10 +81,7 @@ const maxStatus = 3800
 func (n *Notifier) Status(text string) {
 	// systemd also drops a notification that contains a NUL, and ignores a status that is not valid UTF-8.
 	text = strings.ToValidUTF8(strings.NewReplacer("\n", " ", "\x00", " ").Replace(text), "?")
-	if len(text) > maxStatus {
-		text = strings.ToValidUTF8(text[:maxStatus], "") + "..."
-	}
-	n.post("STATUS=" + text)
+	n.post("STATUS=" + cut.Ellipsis(text, maxStatus))
 }
 
 // Close reports that the service is about to end, and waits until that has been sent, for at most
