@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"github.com/tenure-go/tenure"
-	"github.com/tenure-go/tenure/internal/election/memberapi"
+	"github.com/tenure-go/tenure/internal/election/jobapi"
 	"github.com/tenure-go/tenure/once"
 	"github.com/tenure-go/tenure/store/memstore"
 )
@@ -139,7 +139,7 @@ func TestRestartThatWaitsForAJobStillRunsOthers(t *testing.T) {
 				}}
 			}
 			opts := once.SchedulerOptions{Grace: time.Hour}
-			memberapi.SetScheduler(&opts, memberapi.Scheduler{Restarts: func() bool { return restarts }})
+			jobapi.SetScheduler(&opts, jobapi.Scheduler{Restarts: func() bool { return restarts }})
 			s, err := once.NewScheduler(memstore.New(), opts)
 			noError(t, errors.Join(err, s.Set([]once.Task{
 				task("long", "0 1 * * *", 20*time.Minute+10*time.Second), task("daily", "10 1 * * *", time.Minute),

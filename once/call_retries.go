@@ -7,7 +7,7 @@ import (
 
 	"github.com/tenure-go/tenure"
 	"github.com/tenure-go/tenure/internal/concurrency/panics"
-	"github.com/tenure-go/tenure/internal/election/memberapi"
+	"github.com/tenure-go/tenure/internal/election/jobapi"
 	"github.com/tenure-go/tenure/store"
 )
 
@@ -230,7 +230,7 @@ func (c *call) callFinished(ctx context.Context, at place, r Record) {
 		_ = c.amend(ctx, at, r, func(stored Record) Record { return stored.withNote(storedText(note)) }) // the failure is also logged
 	}
 	if err := panics.CatchAndLog[tenure.PanicError](func() error {
-		c.opts.Finished(memberapi.WithRunInfo(ctx, memberapi.RunInfo{Show: show}), r)
+		c.opts.Finished(jobapi.WithRunInfo(ctx, jobapi.RunInfo{Show: show}), r)
 		return nil
 	}, panicLog(c.opts.Member, c.job)); err != nil {
 		c.warn(fmt.Errorf("the Finished callback failed for %s: %w", stamp(at.at), err))

@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"github.com/tenure-go/tenure"
-	"github.com/tenure-go/tenure/internal/election/memberapi"
+	"github.com/tenure-go/tenure/internal/election/jobapi"
 	"github.com/tenure-go/tenure/internal/election/protocol"
 	"github.com/tenure-go/tenure/internal/format/keyspace"
 	"github.com/tenure-go/tenure/internal/format/keyspace/jobrecord"
@@ -26,11 +26,11 @@ import (
 //   - If newer records push out a marked record, it is archived (record_archive.go), and the write updates the archived copy.
 
 // withDetached returns r with Marks.Detached set if the argument end shows work that continues after the run, and cleared otherwise.
-func (r Record) withDetached(end memberapi.End) Record {
+func (r Record) withDetached(end jobapi.End) Record {
 	switch {
 	case end.Detached == nil:
 		r.marks.Detached = ""
-	case end.Kind == memberapi.GoesOn:
+	case end.Kind == jobapi.GoesOn:
 		r.marks.Detached, r.Note = jobrecord.DetachedCommand, jobrecord.GoesOn
 	default:
 		r.marks.Detached = jobrecord.DetachedBackground
@@ -40,13 +40,13 @@ func (r Record) withDetached(end memberapi.End) Record {
 }
 
 // afterDetached returns r updated to say that the work that outlived the run has ended.
-func (r Record) afterDetached(end memberapi.End, now time.Time) Record {
+func (r Record) afterDetached(end jobapi.End, now time.Time) Record {
 	if !r.awaitsCommand() {
 		return r.withDetached(end)
 	}
 	r.Ended, r.Note, r.marks.Final = now, jobrecord.Overlapped, true
 	switch {
-	case end.Kind == memberapi.CutOff, errors.Is(end.Err, ErrLost):
+	case end.Kind == jobapi.CutOff, errors.Is(end.Err, ErrLost):
 		r.State, r.Error = Lost, lossText(end.Err)
 	case end.Err != nil:
 		r = r.failed(end.Err)
@@ -56,11 +56,11 @@ func (r Record) afterDetached(end memberapi.End, now time.Time) Record {
 }
 
 // awaitDetached waits for work that outlived its run. It stops that work if an operator asks to stop the run with the given token.
-func (c *call) awaitDetached(shutdown context.Context, token tenure.Token, work *memberapi.Detached) memberapi.End {
+func (c *call) awaitDetached(shutdown context.Context, token tenure.Token, work *jobapi.Detached) jobapi.End {
 	key := keyspace.DataPrefix + keyspace.JobStopKey(c.job)
 	polls := c.poller.subscribe(c.job, interest{record: key}, nil)
 	defer c.poller.unsubscribe(polls)
-	ended := make(chan memberapi.End)
+	ended := make(chan jobapi.End)
 	go func() { ended <- work.Wait(shutdown) }()
 	var order error
 	for {
@@ -71,7 +71,7 @@ func (c *call) awaitDetached(shutdown context.Context, token tenure.Token, work 
 				work.Stop(order)
 			}
 		case end := <-ended:
-			if stopped := stopOf(order, end.Err); end.Kind == memberapi.Stopped && stopped != nil {
+			if stopped := stopOf(order, end.Err); end.Kind == jobapi.Stopped && stopped != nil {
 				end.Err = stopped
 			}
 			return end

@@ -5,7 +5,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/tenure-go/tenure/internal/election/memberapi"
+	"github.com/tenure-go/tenure/internal/election/jobapi"
 	"github.com/tenure-go/tenure/internal/format/keyspace"
 	"github.com/tenure-go/tenure/once"
 	"github.com/tenure-go/tenure/store"
@@ -16,15 +16,15 @@ func TestALateResultIsRecordedAndNotRetried(t *testing.T) {
 	for _, end := range []string{"1m30s", "70m30s"} { // by the second one, later records have displaced that of the run
 		t.Run(end, func(t *testing.T) {
 			bubble(t, func(t *testing.T, a, _, _ *host) {
-				ended, calls := make(chan memberapi.End), 0
+				ended, calls := make(chan jobapi.End), 0
 				s, err := once.NewScheduler(a, once.SchedulerOptions{})
 				noError(t, err)
-				noError(t, s.Set([]once.Task{{Name: "n", Schedule: once.Every(time.Minute), Retries: 2, Work: memberapi.Work(func(_ context.Context, r once.Run) memberapi.End {
+				noError(t, s.Set([]once.Task{{Name: "n", Schedule: once.Every(time.Minute), Retries: 2, Work: jobapi.Work(func(_ context.Context, r once.Run) jobapi.End {
 					if r.At.Equal(minute(1)) {
 						calls++
-						return memberapi.End{Kind: memberapi.GoesOn, Detached: &memberapi.Detached{Wait: func(context.Context) memberapi.End { return <-ended }}}
+						return jobapi.End{Kind: jobapi.GoesOn, Detached: &jobapi.Detached{Wait: func(context.Context) jobapi.End { return <-ended }}}
 					}
-					return memberapi.End{}
+					return jobapi.End{}
 				})}}))
 				ctx, stop := context.WithCancel(t.Context())
 				stopped := make(chan error)
@@ -42,7 +42,7 @@ func TestALateResultIsRecordedAndNotRetried(t *testing.T) {
 					t.Errorf("at %s: %+v", end, r)
 				}
 				want := time.Now()
-				ended <- memberapi.End{Kind: memberapi.Ended, Err: &once.ExitError{Code: 3, Output: "broken"}}
+				ended <- jobapi.End{Kind: jobapi.Ended, Err: &once.ExitError{Code: 3, Output: "broken"}}
 				time.Sleep(2 * time.Minute) // virtual time
 				if r := long(); r.State != once.Failed || r.ExitCode != 3 || r.Output != "broken" || !r.Ended.Equal(want) || calls != 1 {
 					t.Errorf("after %s and %d calls: %+v", end, calls, r)
@@ -58,12 +58,12 @@ func TestAnOrderStopsDetachedWorkOnlyUpToItsRun(t *testing.T) {
 	bubble(t, func(t *testing.T, a, b, _ *host) {
 		var stopped journal
 		until(t, "30s")
-		defer a.schedule(t, "a", once.Task{Name: "n", Schedule: once.Every(time.Minute), Work: memberapi.Work(func(_ context.Context, r once.Run) memberapi.End {
-			return memberapi.End{Kind: memberapi.GoesOn, Detached: &memberapi.Detached{
+		defer a.schedule(t, "a", once.Task{Name: "n", Schedule: once.Every(time.Minute), Work: jobapi.Work(func(_ context.Context, r once.Run) jobapi.End {
+			return jobapi.End{Kind: jobapi.GoesOn, Detached: &jobapi.Detached{
 				Stop: func(error) { stopped.add(r.At.Format("15:04")) },
-				Wait: func(shutdown context.Context) memberapi.End {
+				Wait: func(shutdown context.Context) jobapi.End {
 					<-shutdown.Done()
-					return memberapi.End{Kind: memberapi.Ended}
+					return jobapi.End{Kind: jobapi.Ended}
 				},
 			}}
 		})})()

@@ -9,14 +9,14 @@ import (
 	"time"
 
 	"github.com/tenure-go/tenure"
-	"github.com/tenure-go/tenure/internal/election/memberapi"
+	"github.com/tenure-go/tenure/internal/election/jobapi"
 	"github.com/tenure-go/tenure/internal/format/cut"
 	"github.com/tenure-go/tenure/internal/format/keyspace"
 	"github.com/tenure-go/tenure/internal/format/keyspace/jobrecord"
 	"github.com/tenure-go/tenure/store"
 )
 
-// The way a run ends (memberapi.EndKind) decides what is recorded:
+// The way a run ends (jobapi.EndKind) decides what is recorded:
 //
 //	kind                 the record
 //	-------------------  ------------------------------------------------------------
@@ -30,25 +30,25 @@ import (
 
 // judgeEnd resolves the kinds Returned and NotBegun, depending on whether and why the term's context ctx has ended. The result never has
 // the kind Returned.
-func judgeEnd(ctx context.Context, end memberapi.End) memberapi.End {
-	if end.Kind != memberapi.Returned && end.Kind != memberapi.NotBegun {
+func judgeEnd(ctx context.Context, end jobapi.End) jobapi.End {
+	if end.Kind != jobapi.Returned && end.Kind != jobapi.NotBegun {
 		return end
 	}
 	switch cause := context.Cause(ctx); {
 	case cause == nil:
-		end.Kind = memberapi.Ended
+		end.Kind = jobapi.Ended
 	case stopOf(cause, end.Err) != nil:
-		end.Kind, end.Err = memberapi.Stopped, stopOf(cause, end.Err)
+		end.Kind, end.Err = jobapi.Stopped, stopOf(cause, end.Err)
 	case errors.Is(end.Err, ErrUnable):
-		end.Kind = memberapi.NotBegun
+		end.Kind = jobapi.NotBegun
 	default:
-		end.Kind = memberapi.CutOff
+		end.Kind = jobapi.CutOff
 	}
 	return end
 }
 
 // undoRun handles a run that did nothing, by restoring the record that it replaced.
-func (t *turn) undoRun(ctx context.Context, js jobState, r Record, end memberapi.End, begun *store.Entry) error {
+func (t *turn) undoRun(ctx context.Context, js jobState, r Record, end jobapi.End, begun *store.Entry) error {
 	t.pending = &outcome{token: r.Token, record: Record{At: r.At}, err: end.Err, undoes: true}
 	if t.replicas != nil {
 		t.replicas.forget(t.job, r.Token)
@@ -61,7 +61,7 @@ func (t *turn) undoRun(ctx context.Context, js jobState, r Record, end memberapi
 }
 
 // endCutOff handles a run whose term ended before its work finished.
-func (t *turn) endCutOff(ctx context.Context, js jobState, r Record, end memberapi.End, begun *store.Entry) error {
+func (t *turn) endCutOff(ctx context.Context, js jobState, r Record, end jobapi.End, begun *store.Entry) error {
 	r.Error, r.marks.Yielded = t.whyCutOff(ctx), end.Yielded
 	end.Err = cmp.Or(end.Err, context.Cause(ctx))
 	// No other host handles a manual run, and there may be none to report the loss for a call of Do that is ending. So make the record final.
@@ -75,8 +75,8 @@ func (t *turn) endCutOff(ctx context.Context, js jobState, r Record, end membera
 }
 
 // endWithResult handles a run that was not interrupted, and records its result.
-func (t *turn) endWithResult(ctx context.Context, js jobState, r Record, end memberapi.End, begun *store.Entry) error {
-	r.marks.Final = end.Kind == memberapi.Stopped || end.Kind == memberapi.Abandoned
+func (t *turn) endWithResult(ctx context.Context, js jobState, r Record, end jobapi.End, begun *store.Entry) error {
+	r.marks.Final = end.Kind == jobapi.Stopped || end.Kind == jobapi.Abandoned
 	switch {
 	case errors.Is(end.Err, ErrLost):
 		r.Error, r.marks.Yielded = lossText(end.Err), end.Yielded
@@ -125,7 +125,7 @@ func (r Record) failed(err error) Record {
 }
 
 // recordEnd writes the finished record r. Its output is stored under a separate key.
-func (t *turn) recordEnd(ctx context.Context, js jobState, r Record, end memberapi.End, begun *store.Entry) error {
+func (t *turn) recordEnd(ctx context.Context, js jobState, r Record, end jobapi.End, begun *store.Entry) error {
 	output := r.Output
 	r.Output = ""
 	t.conclude(r, end.Err, true, output)

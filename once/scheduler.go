@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/tenure-go/tenure"
+	"github.com/tenure-go/tenure/internal/election/jobapi"
 	"github.com/tenure-go/tenure/internal/election/late"
 	"github.com/tenure-go/tenure/internal/election/memberapi"
 	"github.com/tenure-go/tenure/internal/format/keyspace/jobrecord"
@@ -88,7 +89,7 @@ type SchedulerOptions struct {
 	// Clock, if not nil, replaces the clock of this host, for tests.
 	Clock func() time.Time
 
-	private memberapi.Scheduler // set only by the tenure command
+	private jobapi.Scheduler // set only by the tenure command
 }
 
 // Scheduler runs many jobs at their scheduled times. Give the same tasks to a scheduler in each replica of a program, and each job runs
@@ -315,7 +316,7 @@ func (s *Scheduler) currentTasks(stop context.Context) *taskSet {
 }
 
 func init() { //nolint:gochecknoinits // package memberapi cannot import this one
-	memberapi.SetCall = func(opts any, c memberapi.Call) { opts.(*Options).private = c }
-	memberapi.SetScheduler = func(opts any, s memberapi.Scheduler) { opts.(*SchedulerOptions).private = s }
-	memberapi.MarksOf = func(r any) jobrecord.Marks { return r.(Record).marks }
+	jobapi.SetCall = func(opts any, c jobapi.Call) { opts.(*Options).private = c }
+	jobapi.SetScheduler = func(opts any, s jobapi.Scheduler) { opts.(*SchedulerOptions).private = s }
+	jobapi.MarksOf = func(r any) jobrecord.Marks { return r.(Record).marks }
 }

@@ -14,7 +14,7 @@ import (
 
 	"github.com/tenure-go/tenure"
 	"github.com/tenure-go/tenure/internal/concurrency/batch"
-	"github.com/tenure-go/tenure/internal/election/memberapi"
+	"github.com/tenure-go/tenure/internal/election/jobapi"
 	"github.com/tenure-go/tenure/internal/election/warn"
 	"github.com/tenure-go/tenure/internal/format/keyspace"
 	"github.com/tenure-go/tenure/store"
@@ -42,7 +42,7 @@ const maxAuditReads = 2
 type replica struct {
 	*Scheduler
 	stop              context.Context // canceled when the scheduler stops
-	shutdown          memberapi.Shutdown
+	shutdown          jobapi.Shutdown
 	poller            *poller
 	trouble           *readTrouble
 	reads             batch.Queue[store.Query, store.Listing]
@@ -82,7 +82,7 @@ func newReplica(stop context.Context, s *Scheduler) *replica {
 	poller.persistent, poller.gather = true, w.gather
 	poller.listed = func(*store.Listing) { trouble.direct.answered() }
 	r := &replica{
-		Scheduler: s, stop: stop, shutdown: memberapi.NewShutdown(stop, s.opts.private.Hurry), poller: poller, trouble: trouble,
+		Scheduler: s, stop: stop, shutdown: jobapi.NewShutdown(stop, s.opts.private.Hurry), poller: poller, trouble: trouble,
 		starts: make(chan struct{}, w.starts), registers: make(chan struct{}, w.registers), firstPolls: make(chan struct{}, maxFirstPolls),
 		left: make(chan struct{}), taskTables: make(chan *taskTable), changed: make(chan struct{}, 1), requested: make(chan struct{}, 1),
 	}

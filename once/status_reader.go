@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"github.com/tenure-go/tenure"
-	"github.com/tenure-go/tenure/internal/election/memberapi"
+	"github.com/tenure-go/tenure/internal/election/jobapi"
 	"github.com/tenure-go/tenure/internal/format/keyspace"
 	"github.com/tenure-go/tenure/store"
 )
@@ -47,7 +47,7 @@ import (
 const longestList = 2 * time.Second
 
 func init() { //nolint:gochecknoinits // package memberapi cannot import this one
-	memberapi.NewJobReader = func(follow bool) memberapi.JobReader {
+	jobapi.NewJobReader = func(follow bool) jobapi.JobReader {
 		r := &jobReader{follow: follow, turn: make(chan struct{}, 1)}
 		return func(ctx context.Context, st store.Store, trim func(any, int)) (any, error) {
 			if trim == nil {
@@ -71,7 +71,7 @@ type jobCache struct {
 	jobs  map[string]*cachedJob
 }
 
-// read implements memberapi.JobReader.
+// read implements jobapi.JobReader.
 func (r *jobReader) read(ctx context.Context, st store.Store, trim func(*Job, int)) ([]Job, error) {
 	counts := st != nil && st.Capabilities().MaxTotal == 0 && !r.few.Load()
 	if counts {
@@ -142,7 +142,7 @@ func (r *jobReader) readMany(ctx context.Context, st store.Store, trim func(*Job
 
 func (r *jobReader) timedOut(ctx context.Context) error {
 	if r.paging.Load() {
-		return fmt.Errorf("%w: %w", memberapi.ErrJobsLoading, ctx.Err())
+		return fmt.Errorf("%w: %w", jobapi.ErrJobsLoading, ctx.Err())
 	}
 	return ctx.Err()
 }

@@ -13,7 +13,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/tenure-go/tenure/internal/election/memberapi"
+	"github.com/tenure-go/tenure/internal/election/jobapi"
 	"github.com/tenure-go/tenure/internal/format/keyspace"
 	"github.com/tenure-go/tenure/internal/status/snapshot"
 	"github.com/tenure-go/tenure/internal/testenv/round"
@@ -240,7 +240,7 @@ func TestReaderFinishesASlowLoadForTheNextCall(t *testing.T) {
 		m.slow.Store(true)
 		ctx, cancel := context.WithTimeout(t.Context(), 1500*time.Millisecond)
 		defer cancel()
-		if jobs, err := m.reader.List(ctx, m, nil); jobs != nil || !errors.Is(err, memberapi.ErrJobsLoading) {
+		if jobs, err := m.reader.List(ctx, m, nil); jobs != nil || !errors.Is(err, jobapi.ErrJobsLoading) {
 			t.Errorf("%d jobs and the error %v", len(jobs), err)
 		}
 		time.Sleep(time.Minute) // virtual time

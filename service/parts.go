@@ -11,6 +11,7 @@ import (
 	"sync"
 
 	"github.com/tenure-go/tenure"
+	"github.com/tenure-go/tenure/internal/election/jobapi"
 	"github.com/tenure-go/tenure/internal/election/memberapi"
 	"github.com/tenure-go/tenure/internal/election/warn"
 	"github.com/tenure-go/tenure/internal/format/keyspace"
@@ -119,7 +120,7 @@ func (s *Service) newScheduler(member tenure.Options, only bool) (*once.Schedule
 	state := web.NewMember(s.st, s.election, member)
 	member.Trace = tenure.MultiTrace(state.Trace(), member.Trace, own.Trace)
 	opts.Member = member
-	memberapi.SetScheduler(&opts, memberapi.Scheduler{Joined: func(m any) { state.SetJoined(m.(*tenure.Member)) }})
+	jobapi.SetScheduler(&opts, jobapi.Scheduler{Joined: func(m any) { state.SetJoined(m.(*tenure.Member)) }})
 	scheduler, err := once.NewScheduler(s.st, opts)
 	if err != nil {
 		return nil, nil, err

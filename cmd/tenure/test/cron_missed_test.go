@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"github.com/tenure-go/tenure/cmd/tenure/internal/cli"
-	"github.com/tenure-go/tenure/internal/election/memberapi"
+	"github.com/tenure-go/tenure/internal/election/jobapi"
 	"github.com/tenure-go/tenure/internal/format/keyspace/jobrecord"
 	"github.com/tenure-go/tenure/internal/testenv"
 	"github.com/tenure-go/tenure/internal/testenv/storeenv"
@@ -107,7 +107,7 @@ func TestCronWithOverlapGoesOnBesideALongRun(t *testing.T) {
 }
 
 func hasDetachedWork(j once.Job) bool {
-	return slices.ContainsFunc(j.Runs, func(r once.Record) bool { return memberapi.MarksOf(r).DetachedAlive })
+	return slices.ContainsFunc(j.Runs, func(r once.Record) bool { return jobapi.MarksOf(r).DetachedAlive })
 }
 
 func TestDrainWaitsForBackgroundProcesses(t *testing.T) {

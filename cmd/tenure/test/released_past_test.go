@@ -12,7 +12,7 @@ import (
 	"time"
 
 	"github.com/tenure-go/tenure"
-	"github.com/tenure-go/tenure/internal/election/memberapi"
+	"github.com/tenure-go/tenure/internal/election/jobapi"
 	"github.com/tenure-go/tenure/internal/format/history"
 	"github.com/tenure-go/tenure/internal/status/snapshot"
 	"github.com/tenure-go/tenure/internal/testenv"
@@ -97,10 +97,10 @@ func (w *world) fillWithOverlapped(st store.Store) {
 	daily, ended := w.schedule("@daily"), w.t.Context().Done()
 	_, err := once.Do(w.t.Context(), st, dataOverlapped, daily, succeeds, hostAt("o1", dataDay(1).Add(time.Minute)))
 	testenv.Check(w.t, err)
-	makesWay := memberapi.Work(func(context.Context, once.Run) memberapi.End { // as "tenure cron --overlap" does
-		return memberapi.End{Kind: memberapi.GoesOn, Detached: &memberapi.Detached{Wait: func(context.Context) memberapi.End {
+	makesWay := jobapi.Work(func(context.Context, once.Run) jobapi.End { // as "tenure cron --overlap" does
+		return jobapi.End{Kind: jobapi.GoesOn, Detached: &jobapi.Detached{Wait: func(context.Context) jobapi.End {
 			<-ended
-			return memberapi.End{Kind: memberapi.Ended}
+			return jobapi.End{Kind: jobapi.Ended}
 		}}}
 	})
 	w.schedules(st, "o2", "", dataDay(2).Add(time.Hour), nil, once.Task{Name: dataOverlapped, Schedule: daily, Work: makesWay, CatchUp: true})

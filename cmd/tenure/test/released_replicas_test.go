@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"github.com/tenure-go/tenure/cmd/tenure/internal/job/jobstop"
-	"github.com/tenure-go/tenure/internal/election/memberapi"
+	"github.com/tenure-go/tenure/internal/election/jobapi"
 	"github.com/tenure-go/tenure/internal/format/keyspace"
 	"github.com/tenure-go/tenure/internal/testenv"
 	"github.com/tenure-go/tenure/once"
@@ -70,10 +70,10 @@ func (w *world) fillWithStopping(st store.Store) {
 	daily, ctx := w.schedule("@daily"), w.t.Context()
 	_, err := once.Do(ctx, st, dataStopping, daily, succeeds, hostAt("early", dataDay(1).Add(time.Minute)))
 	testenv.Check(w.t, err)
-	stubborn := memberapi.Work(func(context.Context, once.Run) memberapi.End {
-		return memberapi.End{Kind: memberapi.GoesOn, Detached: &memberapi.Detached{Stop: func(error) {}, Wait: func(context.Context) memberapi.End {
+	stubborn := jobapi.Work(func(context.Context, once.Run) jobapi.End {
+		return jobapi.End{Kind: jobapi.GoesOn, Detached: &jobapi.Detached{Stop: func(error) {}, Wait: func(context.Context) jobapi.End {
 			<-ctx.Done()
-			return memberapi.End{Kind: memberapi.Ended}
+			return jobapi.End{Kind: jobapi.Ended}
 		}}}
 	})
 	stop, _ := w.replicaOf(st, "leaving", once.Task{Name: dataStopping, Schedule: daily, Work: stubborn, CatchUp: true})

@@ -3,7 +3,8 @@
 // # Private channels
 //
 // The tables below list every way in which Tenure's packages communicate outside their public API. A test in test/repo fails if a context
-// key or a function variable is missing from them. Before adding a row, consider a parameter, or a field of [Join], [Call] or [Scheduler].
+// key or a function variable is missing from them. Before adding a row, consider a parameter, or a field of [Join], jobapi.Call or
+// jobapi.Scheduler.
 //
 // Most channels are context values, because users' wrappers would not forward a new method. The last column says what happens if a wrapper
 // replaces the context.
@@ -33,7 +34,7 @@
 //	termctx.key              route; managerlead        route.TermOf              it returns false
 //	memberapi.joinKey        the command; once         tenure.Join               nothing: there is no wrapper in between
 //	memberapi.lookKey        once                      the member, to campaign   the same
-//	memberapi.runInfoKey     once, for a run           the agent; the executor   the same
+//	jobapi.runInfoKey        once, for a run           the agent; the executor   the same
 //	memberapi.requestKey     once; shard; the command  the member, for a term    the same
 //	memberapi.stuckKey       the agent                 shard.Run                 the same
 //	memberapi.noteKey        the member, for a term    once; shard; the command  the same
@@ -53,11 +54,11 @@
 //	memberapi.InGroup        service                             whether a member has joined its group
 //	memberapi.SetPlanner     shard                               the right to campaign for the name of a group
 //	memberapi.SetOfGroup     shard                               no second report of a stuck shard
-//	memberapi.SetCall        "once"; the agent                   the private settings of once.Options
-//	memberapi.SetScheduler   "cron"; service                     those of once.SchedulerOptions
+//	jobapi.SetCall           "once"; the agent                   the private settings of once.Options
+//	jobapi.SetScheduler      "cron"; service                     those of once.SchedulerOptions
 //	memberapi.CheckFree      the agent                           the first step of TryLead, without a member
-//	memberapi.MarksOf        "jobs"; "drain"                     the private part of a run's record
-//	memberapi.NewJobReader   snapshot                            the jobs of a store, without holding all their records
+//	jobapi.MarksOf           "jobs"; "drain"                     the private part of a run's record
+//	jobapi.NewJobReader      snapshot                            the jobs of a store, without holding all their records
 //	podlabel.Open            "run"                               the parts of LabelPod, for --pod-label
 //
 // Two marker methods on errors also act as channels. They survive wrapping with %w.
@@ -66,5 +67,5 @@
 //	Lasting                  errclass.LastingError     errclass.Of               a member never gives up on that error
 //	Ordered                  once                      the log of "tenure cron"  a time that a pause has skipped is a warning
 //
-// Finally, the error that a job's function returns can carry an [End].
+// Finally, the error that a job's function returns can carry a jobapi.End.
 package memberapi

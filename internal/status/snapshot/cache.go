@@ -9,7 +9,7 @@ import (
 
 	"github.com/tenure-go/tenure"
 	"github.com/tenure-go/tenure/internal/election/failover"
-	"github.com/tenure-go/tenure/internal/election/memberapi"
+	"github.com/tenure-go/tenure/internal/election/jobapi"
 	"github.com/tenure-go/tenure/internal/format/unstopped"
 	"github.com/tenure-go/tenure/internal/status/electionhealth"
 	"github.com/tenure-go/tenure/internal/status/shardhealth"
@@ -117,7 +117,7 @@ func (c *cachedRead[T]) get(ctx context.Context, st store.Store, changed bool, r
 		c.found = found
 	}
 	c.err, c.changed, c.notBefore = err, false, time.Now().Add(restFactor*time.Since(began))
-	if errors.Is(err, memberapi.ErrJobsLoading) {
+	if errors.Is(err, jobapi.ErrJobsLoading) {
 		c.notBefore = time.Time{} // the read continues in the background, so poll for its result without delay
 	}
 	return c.found, c.err

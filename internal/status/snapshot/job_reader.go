@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"github.com/tenure-go/tenure/internal/election/failover"
-	"github.com/tenure-go/tenure/internal/election/memberapi"
+	"github.com/tenure-go/tenure/internal/election/jobapi"
 	"github.com/tenure-go/tenure/once"
 	"github.com/tenure-go/tenure/store"
 )
@@ -22,15 +22,15 @@ func ListJobs(ctx context.Context, st store.Store, keep KeepRuns) ([]once.Job, e
 // JobReader lists one store's jobs repeatedly. If there are many jobs, it watches the store and rereads only those that have changed. There
 // is no Close method: the watch ends when the store is closed, or a few minutes after the last call. A JobReader is safe for concurrent
 // use. A nil *JobReader reads all jobs on every call.
-type JobReader struct{ read memberapi.JobReader }
+type JobReader struct{ read jobapi.JobReader }
 
 // NewJobReader returns a JobReader. It does nothing until it is used.
-func NewJobReader() *JobReader { return &JobReader{memberapi.NewJobReader(true)} }
+func NewJobReader() *JobReader { return &JobReader{jobapi.NewJobReader(true)} }
 
 // List is like ListJobs. If it returns an error, calls to the KeepRuns function may still be in progress.
 func (r *JobReader) List(ctx context.Context, st store.Store, keep KeepRuns) ([]once.Job, error) {
 	if r == nil {
-		r = &JobReader{memberapi.NewJobReader(false)}
+		r = &JobReader{jobapi.NewJobReader(false)}
 	}
 	var trim func(any, int)
 	if keep != nil {

@@ -12,7 +12,7 @@ import (
 
 	"github.com/tenure-go/tenure/cmd/tenure/internal/child/guard"
 	"github.com/tenure-go/tenure/cmd/tenure/internal/child/guarded"
-	"github.com/tenure-go/tenure/internal/election/memberapi"
+	"github.com/tenure-go/tenure/internal/election/jobapi"
 	"github.com/tenure-go/tenure/once"
 )
 
@@ -26,7 +26,7 @@ var errTooMany = fmt.Errorf("%d later runs also have background processes, which
 // later runs.
 type Background struct {
 	runner   *guarded.Runner
-	shutdown memberapi.Shutdown
+	shutdown jobapi.Shutdown
 	cancel   context.CancelCauseFunc // begins the shutdown
 	all      sync.WaitGroup
 
@@ -38,7 +38,7 @@ type Background struct {
 // the channel hurry cuts that period short.
 func NewBackground(stop context.Context, hurry <-chan struct{}, r *guarded.Runner) *Background {
 	stop, cancel := context.WithCancelCause(stop)
-	return &Background{runner: r, shutdown: memberapi.NewShutdown(stop, hurry), cancel: cancel, jobs: map[string][]*context.CancelCauseFunc{}}
+	return &Background{runner: r, shutdown: jobapi.NewShutdown(stop, hurry), cancel: cancel, jobs: map[string][]*context.CancelCauseFunc{}}
 }
 
 // Jobs returns the sorted names of the jobs that have background processes.
@@ -53,8 +53,8 @@ func (b *Background) Wait() { b.all.Wait() }
 
 // adopt runs wait in a goroutine, and returns a value through which package once can stop the background processes or wait for them. The
 // result full is true if the job's oldest run had to be canceled to stay within maxBackground.
-func (b *Background) adopt(job string, grace time.Duration, wait func(context.Context) memberapi.End) (_ *memberapi.Detached, full bool) {
-	end := make(chan memberapi.End, 1)
+func (b *Background) adopt(job string, grace time.Duration, wait func(context.Context) jobapi.End) (_ *jobapi.Detached, full bool) {
+	end := make(chan jobapi.End, 1)
 	ctx, stop := context.WithCancelCause(context.Background())
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -75,7 +75,7 @@ func (b *Background) adopt(job string, grace time.Duration, wait func(context.Co
 			delete(b.jobs, job)
 		}
 	})
-	return &memberapi.Detached{Stop: stop, Wait: func(shutdown context.Context) memberapi.End {
+	return &jobapi.Detached{Stop: stop, Wait: func(shutdown context.Context) jobapi.End {
 		defer context.AfterFunc(shutdown, func() { b.cancel(context.Cause(shutdown)) })() // the scheduler can also shut down on an error, without a signal
 		return <-end
 	}}, full
@@ -83,7 +83,7 @@ func (b *Background) adopt(job string, grace time.Duration, wait func(context.Co
 
 // runWithBackground runs a job with --background, and returns when its main process exits. s is closed once the background processes have
 // exited too.
-func (e *Executor) runWithBackground(ctx context.Context, j Job, r once.Run, s *streams) (guard.Exit, *memberapi.Detached, error) {
+func (e *Executor) runWithBackground(ctx context.Context, j Job, r once.Run, s *streams) (guard.Exit, *jobapi.Detached, error) {
 	j.Command.Background = true
 	exit, waitBackground, err := e.Background.runner.RunMain(ctx, j.term(r), j.Command, s.Streams, j.Grace)
 	if waitBackground == nil {
@@ -94,7 +94,7 @@ func (e *Executor) runWithBackground(ctx context.Context, j Job, r once.Run, s *
 		pipe.Sync() // the run's record must include the last output
 	}
 	at := r.At.Format(time.RFC3339)
-	background, full := e.Background.adopt(j.Name, j.Grace, func(ctx context.Context) memberapi.End {
+	background, full := e.Background.adopt(j.Name, j.Grace, func(ctx context.Context) jobapi.End {
 		killed, cause := waitBackground(ctx).Killed, context.Cause(ctx)
 		s.close()
 		switch {
@@ -105,7 +105,7 @@ func (e *Executor) runWithBackground(ctx context.Context, j Job, r once.Run, s *
 		default:
 			e.Info("background", j.Name, "the background processes of %s have ended", at)
 		}
-		return memberapi.End{Kind: memberapi.Ended}
+		return jobapi.End{Kind: jobapi.Ended}
 	})
 	if full {
 		r.Note("background processes of an earlier run were killed")

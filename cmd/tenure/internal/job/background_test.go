@@ -9,7 +9,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/tenure-go/tenure/internal/election/memberapi"
+	"github.com/tenure-go/tenure/internal/election/jobapi"
 )
 
 func TestTheOldestBackgroundProcessesOfAJobMakeRoom(t *testing.T) {
@@ -17,15 +17,15 @@ func TestTheOldestBackgroundProcessesOfAJobMakeRoom(t *testing.T) {
 		life, end := context.WithCancel(t.Context())
 		b, stopped := NewBackground(life, nil, nil), make(chan int, 2*maxBackground)
 		adopt := func(job string, run int) bool {
-			_, full := b.adopt(job, 0, func(ctx context.Context) memberapi.End {
+			_, full := b.adopt(job, 0, func(ctx context.Context) jobapi.End {
 				if <-ctx.Done(); errors.Is(context.Cause(ctx), errTooMany) {
 					stopped <- run
 				}
-				return memberapi.End{}
+				return jobapi.End{}
 			})
 			return full
 		}
-		b.adopt("a", 0, func(context.Context) memberapi.End { return memberapi.End{} }) // an ended one does not count
+		b.adopt("a", 0, func(context.Context) jobapi.End { return jobapi.End{} }) // an ended one does not count
 		synctest.Wait()
 		for run := range maxBackground {
 			if adopt("a", run) {
@@ -50,7 +50,7 @@ func TestTheGraceCountsFromTheStopAndEndsInAHurry(t *testing.T) {
 		b, began := NewBackground(life, hurry.Done(), nil), time.Now()
 		end()
 		for _, grace := range []time.Duration{time.Second, 3 * time.Second, time.Hour} {
-			b.adopt("a", grace, func(ctx context.Context) memberapi.End { <-ctx.Done(); return memberapi.End{} })
+			b.adopt("a", grace, func(ctx context.Context) jobapi.End { <-ctx.Done(); return jobapi.End{} })
 			b.Wait()
 			if got, want := time.Since(began), min(grace, time.Minute); got != want {
 				t.Errorf("a grace of %v has ended %v after the stop, want %v", grace, got, want)

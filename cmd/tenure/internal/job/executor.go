@@ -20,6 +20,7 @@ import (
 	"github.com/tenure-go/tenure/cmd/tenure/internal/cli"
 	"github.com/tenure-go/tenure/cmd/tenure/internal/job/jobopt"
 	"github.com/tenure-go/tenure/cmd/tenure/internal/member"
+	"github.com/tenure-go/tenure/internal/election/jobapi"
 	"github.com/tenure-go/tenure/internal/election/memberapi"
 	"github.com/tenure-go/tenure/internal/election/protocol"
 	"github.com/tenure-go/tenure/once"
@@ -87,12 +88,12 @@ func (j Job) term(r once.Run) tenure.Term {
 }
 
 // Run runs one try of a job. It returns the command's exit status, or nil if it never started, and the outcome to report to package once.
-func (e *Executor) Run(ctx context.Context, j Job, r once.Run) (*guard.Exit, memberapi.End) {
+func (e *Executor) Run(ctx context.Context, j Job, r once.Run) (*guard.Exit, jobapi.End) {
 	at, try := r.At.Format(time.RFC3339), ""
 	if r.Try > 1 {
 		try = fmt.Sprintf(", try %d", r.Try)
 	}
-	if before := memberapi.RunInfoIn(ctx).Before; before != "" {
+	if before := jobapi.RunInfoIn(ctx).Before; before != "" {
 		try += "; " + cli.Plain(cli.Message(before))
 	}
 	e.Info("running", j.Name, "runs the command for %s, token %d%s", at, r.Term.Token(), try)
@@ -121,13 +122,13 @@ func (e *Executor) Run(ctx context.Context, j Job, r once.Run) (*guard.Exit, mem
 	if last := e.Process.LastError(); last != "" && exit.Killed == guard.ByDeadline && exit.Stop != guard.NoStop { // the session has not expired yet
 		e.Info("lost", j.Name, "command killed, because the lease was not renewed in time%s", last)
 	}
-	end := memberapi.End{Detached: background}
+	end := jobapi.End{Detached: background}
 	switch {
 	case err != nil:
 		end.Err = fmt.Errorf("%w: %w", once.ErrUnable, err)
 		return nil, end
 	case !j.Overlap && endedByItself(ctx, exit):
-		end.Kind = memberapi.Ended
+		end.Kind = jobapi.Ended
 	case errors.Is(r.Term.Cause(), protocol.ErrStopped): // no retry follows; keep the output in the record
 		end.Err = result(exit, nil, output)
 		return &exit, end
@@ -162,7 +163,7 @@ func (e *Executor) env(j Job, at, previous time.Time, token tenure.Token) []stri
 }
 
 // execute runs the command, and returns when it has exited and its output has been copied. An error means that it never started.
-func (e *Executor) execute(ctx context.Context, j Job, r once.Run) (exit guard.Exit, background *memberapi.Detached, err error) {
+func (e *Executor) execute(ctx context.Context, j Job, r once.Run) (exit guard.Exit, background *jobapi.Detached, err error) {
 	s, err := e.open(j)
 	if err != nil {
 		return exit, nil, err

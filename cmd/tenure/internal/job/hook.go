@@ -14,7 +14,7 @@ import (
 	"github.com/tenure-go/tenure/cmd/tenure/internal/child/childenv"
 	"github.com/tenure-go/tenure/cmd/tenure/internal/child/hook"
 	"github.com/tenure-go/tenure/cmd/tenure/internal/cli"
-	"github.com/tenure-go/tenure/internal/election/memberapi"
+	"github.com/tenure-go/tenure/internal/election/jobapi"
 	"github.com/tenure-go/tenure/internal/format/keyspace/jobrecord"
 	"github.com/tenure-go/tenure/once"
 )
@@ -30,7 +30,7 @@ func (e *Executor) Finish(ctx context.Context, j Job, r once.Record) {
 		return
 	}
 	switch host := cmp.Or(r.Host, r.Member); {
-	case r.State == once.Lost && memberapi.MarksOf(r).IsInDoubt(r.Error):
+	case r.State == once.Lost && jobapi.MarksOf(r).IsInDoubt(r.Error):
 		r.Error = "the run was lost: " + r.Error
 	case r.State == once.Lost:
 		why := cmp.Or(r.Error, "a stop, a crash or a lost connection interrupted it")
@@ -47,7 +47,7 @@ func (e *Executor) Finish(ctx context.Context, j Job, r once.Record) {
 	}
 	r.Tries = max(r.Tries, 1)
 	if trouble := e.hook(ctx, j, flag, line, r); trouble != "" {
-		memberapi.RunInfoIn(ctx).Show(flag + " " + trouble)
+		jobapi.RunInfoIn(ctx).Show(flag + " " + trouble)
 	}
 }
 

@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"github.com/tenure-go/tenure/cmd/tenure/internal/child/guard"
-	"github.com/tenure-go/tenure/internal/election/memberapi"
+	"github.com/tenure-go/tenure/internal/election/jobapi"
 	"github.com/tenure-go/tenure/internal/election/protocol"
 	"github.com/tenure-go/tenure/once"
 )
@@ -17,14 +17,14 @@ import (
 // RunUntil is like Run, for a job with --overlap. The parameter next is the job's next scheduled time. If the command is still running
 // shortly before then, the run gives up leadership so that the next run can start. e.Background takes over the command, and package once
 // records its result later. If next is zero, RunUntil just calls Run.
-func (e *Executor) RunUntil(ctx context.Context, j Job, r once.Run, next time.Time) (*guard.Exit, memberapi.End) {
+func (e *Executor) RunUntil(ctx context.Context, j Job, r once.Run, next time.Time) (*guard.Exit, jobapi.End) {
 	if next.IsZero() {
 		return e.Run(ctx, j, r)
 	}
 	own, stop := context.WithCancelCause(context.WithoutCancel(ctx)) // the command may outlive the run
 	detach := context.AfterFunc(ctx, func() { stop(context.Cause(ctx)) })
 	var exit *guard.Exit
-	var end memberapi.End
+	var end jobapi.End
 	var cause error
 	began, ended := time.Now(), make(chan struct{})
 	go func() {
@@ -44,7 +44,7 @@ func (e *Executor) RunUntil(ctx context.Context, j Job, r once.Run, next time.Ti
 		return exit, end
 	}
 	e.Info("background", j.Name, "the command for %s goes on beside later runs", r.At.Format(time.RFC3339))
-	detached, _ := e.Background.adopt(j.Name, j.Finish, func(ctx context.Context) memberapi.End {
+	detached, _ := e.Background.adopt(j.Name, j.Finish, func(ctx context.Context) jobapi.End {
 		defer context.AfterFunc(ctx, func() { stop(context.Cause(ctx)) })()
 		if j.Timeout > 0 {
 			limit := time.AfterFunc(j.Timeout-time.Since(began), func() { stop(fmt.Errorf("%w of %v", once.ErrTimeout, j.Timeout)) })
@@ -53,20 +53,20 @@ func (e *Executor) RunUntil(ctx context.Context, j Job, r once.Run, next time.Ti
 		<-ended
 		return lateEnd(end, cause)
 	})
-	return nil, memberapi.End{Kind: memberapi.GoesOn, Detached: detached}
+	return nil, jobapi.End{Kind: jobapi.GoesOn, Detached: detached}
 }
 
 // lateEnd returns the outcome of a command that kept running after its run gave up leadership. cause is why the command was stopped, or
 // nil.
-func lateEnd(end memberapi.End, cause error) memberapi.End {
-	end.Kind = memberapi.Ended
+func lateEnd(end jobapi.End, cause error) jobapi.End {
+	end.Kind = jobapi.Ended
 	switch {
 	case errors.Is(cause, protocol.ErrStopped):
-		end.Kind = memberapi.Stopped
+		end.Kind = jobapi.Stopped
 	case errors.Is(cause, once.ErrTimeout) && end.Err != nil:
 		end.Err = fmt.Errorf("%w: %w", cause, end.Err)
 	case cause != nil && !errors.Is(cause, once.ErrTimeout):
-		end.Kind, end.Err = memberapi.CutOff, fmt.Errorf("the command was interrupted: %w", cause)
+		end.Kind, end.Err = jobapi.CutOff, fmt.Errorf("the command was interrupted: %w", cause)
 	}
 	return end
 }

@@ -14,8 +14,8 @@ import (
 	"github.com/tenure-go/tenure"
 	"github.com/tenure-go/tenure/cmd/tenure/internal/member/memberlog"
 	"github.com/tenure-go/tenure/internal/concurrency/retry"
+	"github.com/tenure-go/tenure/internal/election/jobapi"
 	"github.com/tenure-go/tenure/internal/election/joblease"
-	"github.com/tenure-go/tenure/internal/election/memberapi"
 	"github.com/tenure-go/tenure/internal/election/warn"
 	"github.com/tenure-go/tenure/internal/format/name"
 	"github.com/tenure-go/tenure/once"
@@ -143,8 +143,8 @@ func (c *client) do(ctx context.Context, r Request, p plan, last lastCall, delay
 	if c.program.keepsAgent.Load() { // this agent ignores stop signals, so the call must watch for them itself
 		j.cancellers.Go(j.cancelWhenProgramStops)
 	}
-	memberapi.SetCall(&opts, memberapi.Call{Due: func(due bool) { delay.noteDue(c, due) }})
-	record, err := once.Do(j.doCtx, c.st, r.Job, p.schedule, memberapi.Work(j.work), opts)
+	jobapi.SetCall(&opts, jobapi.Call{Due: func(due bool) { delay.noteDue(c, due) }})
+	record, err := once.Do(j.doCtx, c.st, r.Job, p.schedule, jobapi.Work(j.work), opts)
 	c.lastCalls.end(r.Job, last.nextTime, record)
 	return j.sendResult(r, record, err, began)
 }

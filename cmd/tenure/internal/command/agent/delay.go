@@ -24,7 +24,7 @@ type storeDelay struct {
 	patient    bool // the request set "patient"; other requests don't wait this way
 	called     time.Time
 	lastStart  *atomic.Pointer[time.Time] // points to agent.lastStart
-	due        atomic.Bool                // see memberapi.Call.Due; true before the first read
+	due        atomic.Bool                // see jobapi.Call.Due; true before the first read
 	toldNotDue atomic.Bool                // the last "due" event sent was false
 }
 

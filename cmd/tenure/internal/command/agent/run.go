@@ -11,7 +11,7 @@ import (
 
 	"github.com/tenure-go/tenure"
 	"github.com/tenure-go/tenure/internal/concurrency/retry"
-	"github.com/tenure-go/tenure/internal/election/memberapi"
+	"github.com/tenure-go/tenure/internal/election/jobapi"
 	"github.com/tenure-go/tenure/internal/election/protocol"
 	"github.com/tenure-go/tenure/once"
 )
@@ -27,7 +27,7 @@ func (t runTerm) Context() context.Context { return t.ctx }
 func (t runTerm) Cause() error             { return cmp.Or(t.Term.Cause(), context.Cause(t.ctx)) }
 
 // work is called by once.Do to have the client perform one run. See "Job runs" in doc.go for the possible results.
-func (j *jobCall) work(ctx context.Context, run once.Run) (end memberapi.End) {
+func (j *jobCall) work(ctx context.Context, run once.Run) (end jobapi.End) {
 	j.delay.due.Store(false)
 	j.mu.Lock()
 	if !j.runBegun {
@@ -44,7 +44,7 @@ func (j *jobCall) work(ctx context.Context, run once.Run) (end memberapi.End) {
 	}()
 	var keep *keepAlive
 	if j.mayBlock {
-		keep = &keepAlive{show: memberapi.RunInfoIn(ctx).Show}
+		keep = &keepAlive{show: jobapi.RunInfoIn(ctx).Show}
 		keep.limit, _ = ctx.Deadline()
 	}
 	t, gone := j.offerRun(ctx, run, keep)
@@ -56,16 +56,16 @@ func (j *jobCall) work(ctx context.Context, run once.Run) (end memberapi.End) {
 		return j.endUnoffered(ctx)
 	case keep != nil && keep.abandoned:
 		run.Note(keep.note)
-		return j.endReported(ctx, run, t, memberapi.Abandoned)
+		return j.endReported(ctx, run, t, jobapi.Abandoned)
 	case j.mayBlock && t.report != nil && t.report.Complete:
-		return j.endReported(ctx, run, t, memberapi.Ended)
+		return j.endReported(ctx, run, t, jobapi.Ended)
 	}
 	if interrupted, cause := j.interruption(ctx, t, gone); cause != nil {
 		j.cancel(cause)
 		<-ctx.Done() // brief: ctx derives from the context just canceled
 		return interrupted
 	}
-	return j.endReported(ctx, run, t, memberapi.Returned)
+	return j.endReported(ctx, run, t, jobapi.Returned)
 }
 
 // offerRun hands a run to the client, and returns when the run's term has ended. t is nil if the client was never told about the run. The
@@ -84,17 +84,17 @@ func (j *jobCall) offerRun(ctx context.Context, run once.Run, keep *keepAlive) (
 }
 
 // endUnoffered ends a run that the client was never told about.
-func (j *jobCall) endUnoffered(ctx context.Context) memberapi.End {
+func (j *jobCall) endUnoffered(ctx context.Context) jobapi.End {
 	if left := context.Cause(j.clientCtx); left != nil {
 		j.cancel(left)
 	}
 	<-ctx.Done() // brief: the request, the term or the time limit has already ended
-	return memberapi.End{Err: once.ErrUnable}
+	return jobapi.End{Err: once.ErrUnable}
 }
 
 // interruption checks whether the run ended in a way that must also cancel once.Do. If so, it returns the run's result and the cause for
 // the cancellation. Otherwise cause is nil. once.Do counts an interrupted run as an attempt only if the cause wraps ErrLost.
-func (j *jobCall) interruption(ctx context.Context, t *term, gone error) (end memberapi.End, cause error) {
+func (j *jobCall) interruption(ctx context.Context, t *term, gone error) (end jobapi.End, cause error) {
 	left := context.Cause(j.clientCtx)
 	neverAsked := j.mayBlock && !t.promised && gone != nil
 	aborted := j.mayBlock && ctx.Err() == nil && j.is(func(c *client) bool { return c.saidBye })
@@ -102,29 +102,29 @@ func (j *jobCall) interruption(ctx context.Context, t *term, gone error) (end me
 	agentStops := t.stopping && errors.Is(left, errShutdown) && ctx.Err() == nil
 	switch {
 	case neverAsked:
-		return memberapi.End{Kind: memberapi.NotBegun, Err: once.ErrUnable}, cmp.Or(left, errBlockedAtStart)
+		return jobapi.End{Kind: jobapi.NotBegun, Err: once.ErrUnable}, cmp.Or(left, errBlockedAtStart)
 	case aborted:
-		return memberapi.End{Err: errClientAborted}, errClientAborted
+		return jobapi.End{Err: errClientAborted}, errClientAborted
 	case vanished:
-		return memberapi.End{Err: fmt.Errorf("%w: %w", once.ErrLost, gone)}, fmt.Errorf("%w: %w", tenure.ErrLost, gone)
+		return jobapi.End{Err: fmt.Errorf("%w: %w", once.ErrLost, gone)}, fmt.Errorf("%w: %w", tenure.ErrLost, gone)
 	case agentStops:
-		return memberapi.End{Err: left}, left
+		return jobapi.End{Err: left}, left
 	}
-	return memberapi.End{}, nil
+	return jobapi.End{}, nil
 }
 
 // endReported derives the run's result from the client's "done" report. It does not cancel once.Do yet, so that the result can be recorded.
-func (j *jobCall) endReported(ctx context.Context, run once.Run, t *term, kind memberapi.EndKind) memberapi.End {
+func (j *jobCall) endReported(ctx context.Context, run once.Run, t *term, kind jobapi.EndKind) jobapi.End {
 	j.cancelAfterClient()
 	if t.stopping && run.Term.Cause() != nil {
 		<-ctx.Done() // brief: the term has already ended
 	}
 	finished := t.report != nil && !t.report.Lost && !t.stopping && t.promised
 	obeyed := t.report != nil && errors.Is(context.Cause(ctx), protocol.ErrStopped) // stopped by an operator; once.Do records that
-	if kind == memberapi.Ended || finished || obeyed {
-		return memberapi.End{Kind: kind, Err: t.failure()}
+	if kind == jobapi.Ended || finished || obeyed {
+		return jobapi.End{Kind: kind, Err: t.failure()}
 	}
-	return memberapi.End{Kind: kind, Err: fmt.Errorf("%w: the client did not finish the job", once.ErrLost)}
+	return jobapi.End{Kind: kind, Err: fmt.Errorf("%w: the client did not finish the job", once.ErrLost)}
 }
 
 // cancelAfterClient arranges to cancel once.Do when the client leaves or, if c.recording is set, when the agent stops. It waits for

@@ -9,7 +9,7 @@ import (
 
 	"github.com/tenure-go/tenure/cmd/tenure/internal/job"
 	"github.com/tenure-go/tenure/cmd/tenure/internal/job/crontab"
-	"github.com/tenure-go/tenure/internal/election/memberapi"
+	"github.com/tenure-go/tenure/internal/election/jobapi"
 	"github.com/tenure-go/tenure/once"
 )
 
@@ -23,7 +23,7 @@ func (d *daemon) tasks(t *crontab.Table) []once.Task {
 			Retry: j.Retry.Func(j.RetryGiven), Retries: j.Retries, RetryDelay: j.RetryDelay,
 			Grace:  max(j.Finish, 1), // Grace 0 would select the default
 			Source: once.Source{File: j.File, Line: j.Line, ID: j.ID, Digest: j.Digest, Label: j.Label},
-			Work:   memberapi.Work(func(ctx context.Context, r once.Run) memberapi.End { return d.work(ctx, j, r) }),
+			Work:   jobapi.Work(func(ctx context.Context, r once.Run) jobapi.End { return d.work(ctx, j, r) }),
 		}
 		if j.ReportsMissed() {
 			tasks[i].Missed = func(ctx context.Context, m once.Missed) { d.executor.Missed(ctx, d.job(m.Job, j), m) }
@@ -49,9 +49,9 @@ func (d *daemon) job(name string, j *crontab.Job) job.Job {
 }
 
 // work runs one attempt of a job. Without --overlap, it returns only after all of the job's output has been passed to the log.
-func (d *daemon) work(ctx context.Context, j *crontab.Job, r once.Run) memberapi.End {
+func (d *daemon) work(ctx context.Context, j *crontab.Job, r once.Run) jobapi.End {
 	if err := d.awaitLeftover(ctx, j); err != nil {
-		return memberapi.End{Err: err}
+		return jobapi.End{Err: err}
 	}
 	defer d.site.works(r.Job, r.Term)()
 	var next time.Time

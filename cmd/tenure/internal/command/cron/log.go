@@ -14,7 +14,7 @@ import (
 	"github.com/tenure-go/tenure/cmd/tenure/internal/cli"
 	"github.com/tenure-go/tenure/cmd/tenure/internal/logline"
 	"github.com/tenure-go/tenure/cmd/tenure/internal/member/memberlog"
-	"github.com/tenure-go/tenure/internal/election/memberapi"
+	"github.com/tenure-go/tenure/internal/election/jobapi"
 	"github.com/tenure-go/tenure/internal/format/keyspace/jobrecord"
 	"github.com/tenure-go/tenure/once"
 )
@@ -122,7 +122,7 @@ func (l *log) ended(member, job string, r once.Record, err error) {
 		l.Info("missed", job, "%v", err)
 	case errors.Is(err, once.ErrMissed):
 		l.Warn("missed", job, "%v", err)
-	case memberapi.MarksOf(r).Detached == jobrecord.DetachedCommand && err == nil: // still running; its end is logged later
+	case jobapi.MarksOf(r).Detached == jobrecord.DetachedCommand && err == nil: // still running; its end is logged later
 	case r.State == once.Covered && err == nil:
 		l.Info("covered", job, "the command does not run for %s; %s", at, cli.Plain(r.Note))
 	case here && r.State == once.Done && err == nil:
@@ -133,7 +133,7 @@ func (l *log) ended(member, job string, r once.Record, err error) {
 		if r.Error != "" {
 			try += ": " + cli.Plain(r.Error)
 		}
-		if marks := memberapi.MarksOf(r); !r.ByHand && !marks.IsInDoubt(r.Error) && marks.RetryAt.IsZero() && (marks.NoRepeat || marks.Losses > 0) {
+		if marks := jobapi.MarksOf(r); !r.ByHand && !marks.IsInDoubt(r.Error) && marks.RetryAt.IsZero() && (marks.NoRepeat || marks.Losses > 0) {
 			try += "; " + cli.Plain(jobrecord.LostAdvice(job, r.At, true))
 		}
 		l.Warn("lost", job, "the run for %s was lost on %s%s", at, cli.Plain(cmp.Or(r.Host, r.Member, jobrecord.UnknownHost)), try)

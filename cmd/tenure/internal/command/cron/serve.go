@@ -18,7 +18,7 @@ import (
 	"github.com/tenure-go/tenure/cmd/tenure/internal/member"
 	"github.com/tenure-go/tenure/cmd/tenure/internal/member/footprint"
 	"github.com/tenure-go/tenure/cmd/tenure/internal/member/memberlog"
-	"github.com/tenure-go/tenure/internal/election/memberapi"
+	"github.com/tenure-go/tenure/internal/election/jobapi"
 	"github.com/tenure-go/tenure/once"
 )
 
@@ -104,7 +104,7 @@ func (d *daemon) run(ctx context.Context, p *member.Process, table *crontab.Tabl
 		},
 		Warn: func(name string, err error) { d.log.Warn("warning", cmp.Or(name, self), "%v", err) },
 	}
-	memberapi.SetScheduler(&opts, memberapi.Scheduler{
+	jobapi.SetScheduler(&opts, jobapi.Scheduler{
 		Hurry: hurry, SaltedName: crontab.SaltedName,
 		Restarts: func() bool { return d.isRestarting(context.WithoutCancel(ctx)) },
 		JobNames: func(jobs []string) {

@@ -14,7 +14,7 @@ import (
 	"github.com/tenure-go/tenure/cmd/tenure/internal/cli"
 	"github.com/tenure-go/tenure/cmd/tenure/internal/job/jobstop"
 	"github.com/tenure-go/tenure/internal/concurrency/retry"
-	"github.com/tenure-go/tenure/internal/election/memberapi"
+	"github.com/tenure-go/tenure/internal/election/jobapi"
 	"github.com/tenure-go/tenure/internal/format/keyspace"
 	"github.com/tenure-go/tenure/internal/format/keyspace/jobrecord"
 	"github.com/tenure-go/tenure/once"
@@ -26,14 +26,14 @@ import (
 // replicas poll for, and then watches the job's records until the work has ended.
 
 // hasDetachedWork reports whether some of r's work is still running although the run has given up leadership.
-func hasDetachedWork(r once.Record) bool { return memberapi.MarksOf(r).DetachedAlive }
+func hasDetachedWork(r once.Record) bool { return jobapi.MarksOf(r).DetachedAlive }
 
 // detachedToStop returns the runs whose work continues without leadership and can be ended by --stop. It includes lost runs, because their
 // replica may be frozen or cut off rather than dead, unless an earlier --stop already covers them.
 func detachedToStop(ctx context.Context, st store.Store, j once.Job) (detached []once.Record, err error) {
 	ordered, err := jobstop.StoppedUpTo(ctx, st, j.Name)
 	for _, r := range j.Runs {
-		if memberapi.MarksOf(r).Stoppable && (hasDetachedWork(r) || r.State == once.Lost && r.Token > ordered) {
+		if jobapi.MarksOf(r).Stoppable && (hasDetachedWork(r) || r.State == once.Lost && r.Token > ordered) {
 			detached = append(detached, r)
 		}
 	}
@@ -68,7 +68,7 @@ func (f *jobsFlags) awaitDetached(cmd *cobra.Command, st store.Store, job string
 	errs := []error{f.reportUnreached(cmd, j)}
 	for _, r := range j.Runs { // also wait for runs that have detached in the meantime
 		known := slices.ContainsFunc(awaited, func(a once.Record) bool { return a.Token == r.Token })
-		if !known && r.Token <= upTo && hasDetachedWork(r) && memberapi.MarksOf(r).Stoppable {
+		if !known && r.Token <= upTo && hasDetachedWork(r) && jobapi.MarksOf(r).Stoppable {
 			awaited = append(awaited, r)
 		}
 	}
@@ -100,12 +100,12 @@ func detachedOutcome(st store.Store, j once.Job, before once.Record) (once.Recor
 		return before, jobstop.Unconfirmed
 	}
 	r := j.Runs[i]
-	switch marks := memberapi.MarksOf(r); {
+	switch marks := jobapi.MarksOf(r); {
 	case marks.DetachedAlive:
 		return r, 0
 	case marks.Detached != "": // the replica disappeared without reporting an end
 		return r, jobstop.Unconfirmed
-	case memberapi.MarksOf(before).Detached == jobrecord.DetachedCommand && !marks.IsStopped(r.Error):
+	case jobapi.MarksOf(before).Detached == jobrecord.DetachedCommand && !marks.IsStopped(r.Error):
 		return r, jobstop.Finished
 	}
 	return r, jobstop.Stopped
@@ -117,7 +117,7 @@ func asRun(r once.Record) jobstop.Run {
 
 // reportUnreached prints a line and returns an error if detached work is running on a replica that is too old to obey stop orders.
 func (f *jobsFlags) reportUnreached(cmd *cobra.Command, j once.Job) error {
-	last, hosts := runsWith(j, func(r once.Record) bool { return hasDetachedWork(r) && !memberapi.MarksOf(r).Stoppable })
+	last, hosts := runsWith(j, func(r once.Record) bool { return hasDetachedWork(r) && !jobapi.MarksOf(r).Stoppable })
 	if hosts == "" {
 		return nil
 	}

@@ -1,4 +1,4 @@
-package memberapi
+package jobapi
 
 import (
 	"time"
