@@ -125,6 +125,22 @@ func TestACommandThatSomebodyHasStopped(t *testing.T) {
 		p.expect(128 + 15)
 		w.expectEmpty()
 	})
+	t.Run("is shown by status until it continues or ends", func(t *testing.T) {
+		t.Parallel()
+		w := newWorld(t)
+		p := w.start(append([]string{"run", "n", "--id", "a", "--restart", "always"}, working...)...)
+		pid := w.pid()
+		for _, sig := range []syscall.Signal{syscall.SIGCONT, syscall.SIGKILL} {
+			w.send(pid, syscall.SIGSTOP)
+			w.awaitPrinted("status n", "a is not ready: the command is suspended by a signal")
+			w.send(pid, sig)
+			testenv.Eventually(t, "a ready member after "+sig.String(), func() bool {
+				return !strings.Contains(w.do("status", "n").expect(0).stdout.String(), "not ready")
+			})
+		}
+		p.signal(syscall.SIGTERM)
+		p.wait()
+	})
 	t.Run("ends when it is told to", func(t *testing.T) {
 		t.Parallel()
 		w := newWorld(t)

@@ -16,6 +16,9 @@ import (
 // or that a shell has moved this process to the foreground.
 const suspensionPoll = time.Second
 
+// suspensionTopic is the Readiness topic of a suspended command. Its member still leads, so nothing else shows that no work is done.
+const suspensionTopic = "suspension"
+
 // suspension is the state of a suspended CMD, or the zero value while CMD is running. CMD can be suspended by the kernel, if it accesses
 // the terminal from the background, or by a user with kill(1). The member reacts as follows:
 //
@@ -31,6 +34,7 @@ type suspension struct {
 
 // watchSuspensions reacts whenever CMD is suspended or continued, until CMD exits.
 func (f *Foreground) watchSuspensions(ctx context.Context, t tenure.Term, g child.Guard) {
+	defer f.process.Readiness.Set(suspensionTopic, "")
 	var s suspension
 	for {
 		select {
@@ -48,9 +52,10 @@ func (f *Foreground) watchSuspensions(ctx context.Context, t tenure.Term, g chil
 	}
 }
 
-// suspendedBy logs that sig has suspended CMD, and returns the new state. A sig of 0 means that CMD was continued.
+// suspendedBy logs and reports that sig has suspended CMD, and returns the new state. A sig of 0 means that CMD was continued.
 func (f *Foreground) suspendedBy(sig syscall.Signal) suspension {
 	if sig == 0 {
+		f.process.Readiness.Set(suspensionTopic, "")
 		f.process.Log.Info("continued", "the command continues")
 		return suspension{}
 	}
@@ -60,6 +65,7 @@ func (f *Foreground) suspendedBy(sig syscall.Signal) suspension {
 	if s.wantsTerminal {
 		text = "the command is suspended, because it asked for the terminal in the background, but this member still leads; type fg, or start it with </dev/null"
 	}
+	f.process.Readiness.Set(suspensionTopic, text)
 	if limit := f.MaxStopped; limit != 0 {
 		s.limit = time.After(limit)
 		text += "; it is ended in " + limit.String()
