@@ -93,10 +93,19 @@ func (s *Server) findCluster(ctx context.Context) (endpoints []string, err error
 	return endpoints, nil
 }
 
-func (s *Server) addToCluster(ctx context.Context, client *clientv3.Client) ([]*pb.Member, error) {
-	now, err := client.MemberList(ctx)
+// listMembers is client.MemberList, with a remedy in its error.
+func listMembers(ctx context.Context, client *clientv3.Client) (*clientv3.MemberListResponse, error) {
+	list, err := client.MemberList(ctx)
 	if err != nil {
 		return nil, fmt.Errorf("%w; a majority of the servers must answer: start them, and check their client addresses and the client certificates", err)
+	}
+	return list, nil
+}
+
+func (s *Server) addToCluster(ctx context.Context, client *clientv3.Client) ([]*pb.Member, error) {
+	now, err := listMembers(ctx, client)
+	if err != nil {
+		return nil, err
 	}
 	own := s.conf.peerURL().String()
 	for _, m := range now.Members {
@@ -116,7 +125,7 @@ func (s *Server) addToCluster(ctx context.Context, client *clientv3.Client) ([]*
 	if err := s.conf.checkOwnAddresses(); err != nil {
 		return nil, err
 	}
-	if err := s.conf.checkReach(ctx, now); err != nil {
+	if err := s.conf.checkReach(ctx, client); err != nil {
 		return nil, err
 	}
 	if s.conf.Replaces != "" {

@@ -1,6 +1,7 @@
 package embedded_test
 
 import (
+	"context"
 	"io"
 	"net/http"
 	"net/http/httptest"
@@ -8,6 +9,8 @@ import (
 	"net/url"
 	"sync/atomic"
 	"testing"
+
+	clientv3 "go.etcd.io/etcd/client/v3"
 
 	"github.com/tenure-go/tenure/embedded"
 )
@@ -40,4 +43,29 @@ func TestAServerJoinsAClusterThatHasNoVersionYet(t *testing.T) {
 	if n := asked.Load(); n <= 2 {
 		t.Errorf("the joining server asked %d times for the version", n)
 	}
+}
+
+// A lone server that restarts with a new peer address answers clients a moment before it has stored that address. A server that joins in
+// that moment reads the old one.
+func TestJoinFollowsANewPeerAddress(t *testing.T) {
+	t.Parallel()
+	conf := config(t, "a")
+	conf.ListenPeer = addresses(t, 1)[0]
+	var running atomic.Pointer[embedded.Server]
+	old := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+		w.WriteHeader(http.StatusBadGateway)
+		if a := running.Swap(nil); a != nil {
+			content(t, a.Endpoint(), func(ctx context.Context, client *clientv3.Client) error {
+				list, err := client.MemberList(ctx)
+				if err == nil {
+					_, err = client.MemberUpdate(ctx, list.Members[0].ID, []string{"http://" + conf.ListenPeer})
+				}
+				return err
+			})
+		}
+	}))
+	t.Cleanup(old.Close)
+	conf.Peer = old.Listener.Addr().String()
+	running.Store(start(t, conf))
+	wantVoters(t, start(t, joining(t, "b", []embedded.Config{conf})), "a b")
 }

@@ -57,19 +57,20 @@ func (c Config) checkOwnAddresses() error {
 	return nil
 }
 
-// checkReach returns an error unless a majority of the voters answers at the peer addresses that the cluster has stored.
-func (c Config) checkReach(ctx context.Context, cluster *clientv3.MemberListResponse) error {
-	voters := map[string]string{}
-	for _, m := range cluster.Members {
-		if !m.IsLearner {
-			voters[first(m.PeerURLs)] = first(m.PeerURLs) // keyed by URL, because a voter that has never started has no name
-		}
-	}
-	remedy := "check the firewall and the peer certificates"
-	if len(voters) == 1 {
-		remedy = "restart that server with a --peer that this host can reach, and " + remedy
-	}
+// checkReach returns an error unless a majority of the voters answers at the peer addresses that the cluster has stored. Each try reads
+// those addresses again, because a lone server stores a new one only after it has begun to answer clients; see storeAddress.
+func (c Config) checkReach(ctx context.Context, client *clientv3.Client) error {
 	for tries := 1; ; tries++ {
+		cluster, err := listMembers(ctx, client)
+		if err != nil {
+			return err
+		}
+		voters := map[string]string{}
+		for _, m := range cluster.Members {
+			if !m.IsLearner {
+				voters[first(m.PeerURLs)] = first(m.PeerURLs) // keyed by URL, because a voter that has never started has no name
+			}
+		}
 		var away []string
 		for _, a := range c.askPeers(ctx, voters) {
 			if a.err == nil && a.cluster != types.ID(cluster.Header.ClusterId).String() {
@@ -83,6 +84,10 @@ func (c Config) checkReach(ctx context.Context, cluster *clientv3.MemberListResp
 			return nil
 		}
 		if tries == reachTries || !retry.Sleep(ctx, versionRetry) {
+			remedy := "check the firewall and the peer certificates"
+			if len(voters) == 1 {
+				remedy = "restart that server with a --peer that this host can reach, and " + remedy
+			}
 			return errors.Join(fmt.Errorf("cannot reach the cluster's peer at %s; %s", strings.Join(away, ", "), remedy), ctx.Err())
 		}
 	}
