@@ -106,7 +106,7 @@ func (g *guest) survive(f fault) (ended, began time.Duration) {
 
 // overlapWithoutStopCommand shows that the log would reveal an overlap.
 func (g *guest) overlapWithoutStopCommand() {
-	g.run(`sed -i -E "s/--stop-(cmd='[^']*'|timeout=[^ ]*)//" /etc/systemd/system/tenure@app.service.d/work.conf
+	g.run(`sed -i -E "s/--stop-cmd='[^']*'/--stop-cmd=none/; s/--stop-timeout=[^ ]*//" /etc/systemd/system/tenure@app.service.d/work.conf
 		systemctl daemon-reload; systemctl restart ` + g.member)
 	g.transfer(g.id)
 	g.awaitWork("guest")
