@@ -4,7 +4,7 @@ go 1.27.0
 
 // As old as that of store/etcdstore, for programs that embed an etcd server.
 require (
-	github.com/tenure-go/tenure v0.0.0-20270109193610-4a8c632c4657
+	github.com/tenure-go/tenure v0.0.0-20270109202727-67536d8765aa
 	google.golang.org/grpc v1.59.0
 	google.golang.org/protobuf v1.33.0
 )

@@ -4,7 +4,7 @@ go 1.27.0
 
 require (
 	github.com/redis/go-redis/v9 v9.17.2
-	github.com/tenure-go/tenure v0.0.0-20270109193610-4a8c632c4657
+	github.com/tenure-go/tenure v0.0.0-20270109202727-67536d8765aa
 )
 
 require (
