@@ -311,3 +311,23 @@ func TestADeadlineThatPassesDuringAWalkSuspendsTheCommand(t *testing.T) {
 	s.killOverdue(bootNow())
 	main.ask("ping")
 }
+
+// If a process is continued and exits before its parent waits, the kernel reports only the exit.
+func TestASuspensionEndsWithTheLauncherOfADaemon(t *testing.T) {
+	s, g := newStage(t), startGuard(t)
+	main := runWith(t, s, g, Command{Daemons: true})
+	daemonize(s, main)
+	stop(t, main.pid)
+	nextStop(t, g)
+
+	stop(t, g.pool.proc.Pid)
+	kill(t, main.pid, syscall.SIGCONT)
+	main.order("exit 0")
+	testenv.Eventually(t, "the launcher exits", func() bool { return procState(main.pid) == "Z" })
+	kill(t, g.pool.proc.Pid, syscall.SIGCONT)
+	if sig := nextStop(t, g); sig != 0 {
+		t.Errorf("the command is suspended by %v, want it to run", sig)
+	}
+	g.Kill()
+	awaitEnd(t, g)
+}

@@ -380,6 +380,10 @@ func (s *supervisor) mainChanged(g *group, status syscall.WaitStatus) {
 		g.last.ID = g.id
 		s.report(g.last)
 		g.daemonized = g.daemons && !g.claimed && g.last.Code == 0 && g.last.Signal == 0
+		if g.daemonized && g.suspended { // wait4 omits the continuation of a process that has exited since
+			g.suspended = false
+			s.report(report{Op: opStopped, ID: g.id})
+		}
 		g.delayLeftovers()
 		if status.Signaled() && !g.killing && !g.claimed {
 			maps.Copy(g.lineage, g.surveyed) // killed from outside before its descendants were recorded, so use the last periodic walk
