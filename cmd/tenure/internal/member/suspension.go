@@ -27,6 +27,7 @@ const suspensionTopic = "suspension"
 //	--max-stopped has elapsed      stop CMD, and hand over
 //	anything else                  wait, because whoever suspended CMD may continue it
 type suspension struct {
+	reason                     string // for Readiness
 	wantsTerminal, hadTerminal bool
 	poll                       <-chan time.Time
 	limit                      <-chan time.Time // nil without --max-stopped
@@ -41,6 +42,7 @@ func (f *Foreground) watchSuspensions(ctx context.Context, t tenure.Term, g chil
 		case sig := <-g.Stops():
 			s = f.suspendedBy(sig)
 		case <-s.poll:
+			f.process.Readiness.Set(suspensionTopic, s.reason) // not at once: cpulimit suspends a working command many times a second
 			f.resume(g, &s)
 		case <-s.limit:
 			if ctx.Err() == nil { // otherwise CMD is already ending
@@ -52,7 +54,7 @@ func (f *Foreground) watchSuspensions(ctx context.Context, t tenure.Term, g chil
 	}
 }
 
-// suspendedBy logs and reports that sig has suspended CMD, and returns the new state. A sig of 0 means that CMD was continued.
+// suspendedBy logs that sig has suspended CMD, and returns the new state. A sig of 0 means that CMD was continued.
 func (f *Foreground) suspendedBy(sig syscall.Signal) suspension {
 	if sig == 0 {
 		f.process.Readiness.Set(suspensionTopic, "")
@@ -61,11 +63,11 @@ func (f *Foreground) suspendedBy(sig syscall.Signal) suspension {
 	}
 	s := suspension{wantsTerminal: sig == syscall.SIGTTIN || sig == syscall.SIGTTOU, poll: time.Tick(suspensionPoll)}
 	s.hadTerminal = s.wantsTerminal || guard.HasTerminal()
-	text := "the command is suspended by a signal (" + sig.String() + "), but this member still leads; continue it with kill -CONT"
+	s.reason = "the command is suspended by a signal (" + sig.String() + "), but this member still leads; continue it with kill -CONT"
 	if s.wantsTerminal {
-		text = "the command is suspended, because it asked for the terminal in the background, but this member still leads; type fg, or start it with </dev/null"
+		s.reason = "the command is suspended, because it asked for the terminal in the background, but this member still leads; type fg, or start it with </dev/null"
 	}
-	f.process.Readiness.Set(suspensionTopic, text)
+	text := s.reason
 	if limit := f.MaxStopped; limit != 0 {
 		s.limit = time.After(limit)
 		text += "; it is ended in " + limit.String()

@@ -123,6 +123,24 @@ func TestMaxStoppedCountsFromTheLastSuspension(t *testing.T) {
 	})
 }
 
+// Tools such as cpulimit throttle a command by suspending it many times a second.
+func TestOnlyALastingSuspensionMakesAMemberUnready(t *testing.T) {
+	simulate(t, func(w *world) {
+		a := w.start("a", "")
+		for range 3 {
+			a.last("sleep").stops <- syscall.SIGSTOP
+			w.pass(900 * time.Millisecond)
+			a.ready().last("sleep").stops <- 0
+			w.pass(100 * time.Millisecond)
+		}
+		a.last("sleep").stops <- syscall.SIGSTOP
+		w.pass(2 * time.Second)
+		a.notReady("the command is suspended").last("sleep").stops <- 0
+		w.pass(time.Second)
+		a.ready()
+	})
+}
+
 func TestMaxHoldEndsTheRunAlthoughTheDeadlineKillsTheCommand(t *testing.T) {
 	simulate(t, func(w *world) {
 		a := w.start("a", "--max-hold 1m --pre-stop long")
