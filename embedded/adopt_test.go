@@ -19,6 +19,7 @@ import (
 	"github.com/tenure-go/tenure/embedded"
 	"github.com/tenure-go/tenure/internal/testenv"
 	"github.com/tenure-go/tenure/internal/testenv/etcdtest"
+	"github.com/tenure-go/tenure/internal/testenv/round"
 )
 
 // etcd starts plain etcd servers, and returns a configuration that adopts each of them.
@@ -145,6 +146,7 @@ func TestAdoptWithoutData(t *testing.T) {
 
 // A refusal leaves the data unchanged: the old server can continue with them.
 func TestServersOfEtcdThatCannotBeAdopted(t *testing.T) {
+	round.Also(t, "stores/breadth")
 	testenv.Slow(t)
 	t.Parallel()
 	for name, tt := range map[string]struct {
@@ -174,6 +176,7 @@ func TestServersOfEtcdThatCannotBeAdopted(t *testing.T) {
 		}, embedded.ErrOtherCluster, "--wal-dir"},
 	} {
 		t.Run(name, func(t *testing.T) {
+			testenv.Representative(t, tt.opts.Server == "")
 			t.Parallel()
 			c, confs := etcd(t, tt.opts)
 			if tt.opts.Password == "" {

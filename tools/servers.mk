@@ -25,6 +25,8 @@ POSTGRES_PACKAGE := postgresql=18.6
 # Debian has MariaDB, but no MySQL. Garage is a server of S3 that Tenure must refuse.
 MYSQL_PACKAGE  := mysql-server=9.6.0
 GARAGE_PACKAGE := garage=2.2.0
+# Consul takes minutes to build, so CI tests with this old one, and the round with the pinned one.
+CONSUL_PACKAGE := consul=1.7.3
 # Debian 12 has no "docker compose".
 COMPOSE_PACKAGE := docker-compose=2.26.1
 # Debian 12's FastAPI has no lifespan.
@@ -38,10 +40,13 @@ consul := bin/consul-$(call pinned,consul,github.com/hashicorp/consul)/consul
 released := bin/tenure-$(shell tail -n 1 tools/released/commits)/tenure
 
 .PHONY: servers
-servers: etcd nats consul kube versitygw postgres-new released ## build the servers and the last release for tests, into ./bin
+servers: released versitygw $(if $(shell command -v micromamba),consul-old,consul) etcd nats kube postgres-new ## build the servers and the last release for tests, into ./bin
 
 .PHONY: etcd
-etcd: $(etcd) $(etcd)-faulty $(etcd-oldest) $(etcd-guarded) #: build the etcd servers that tests run against into ./bin
+etcd: $(etcd) $(etcd)-faulty #: build the etcd servers that tests run against into ./bin
+
+.PHONY: etcd-old
+etcd-old: $(etcd-oldest) $(etcd-guarded) #: the same for two releases of etcd 3.5; tests need them with TENURE_BREADTH=full
 
 $(etcd): tool := etcd
 $(etcd-oldest): tool := etcd-oldest
@@ -96,6 +101,9 @@ mysql: bin/mysql/bin/mysqld #: get MySQL into ./bin, with micromamba; only "make
 .PHONY: garage
 garage: bin/garage/bin/garage #: the same for Garage
 
+.PHONY: consul-old
+consul-old: bin/consul-old/bin/consul #: the same for an old Consul; tests use it unless "make consul" has run
+
 .PHONY: compose
 compose: bin/compose/bin/docker-compose #: the same for Docker Compose
 
@@ -116,6 +124,8 @@ bin/mysql/bin/mysqld: package := $(MYSQL_PACKAGE)
 bin/mysql/bin/mysqld: title := MySQL
 bin/garage/bin/garage: package := $(GARAGE_PACKAGE)
 bin/garage/bin/garage: title := Garage
+bin/consul-old/bin/consul: package := $(CONSUL_PACKAGE)
+bin/consul-old/bin/consul: title := Consul
 bin/compose/bin/docker-compose: package := $(COMPOSE_PACKAGE)
 bin/compose/bin/docker-compose: title := Docker Compose
 bin/python-web/bin/uvicorn: package := $(WEB_PACKAGES)
@@ -126,7 +136,7 @@ bin/kube-node/bin/kubelet: package := $(NODE_PACKAGES)
 bin/kube-node/bin/kubelet: title := the kubelet
 # The files lie outside the clone, because tests of root run a server as the user nobody, who may not be allowed into it.
 bin/postgres-new/bin/initdb bin/mysql/bin/mysqld bin/garage/bin/garage bin/compose/bin/docker-compose bin/python-web/bin/uvicorn \
-bin/python-new/bin/python3 bin/kube-node/bin/kubelet:
+bin/python-new/bin/python3 bin/kube-node/bin/kubelet bin/consul-old/bin/consul:
 	if command -v micromamba >/dev/null; then \
 		folder=$$(mktemp -d) && chmod 755 "$$folder" && micromamba create -y -q -p "$$folder/files" -c conda-forge $(package) && \
 		mkdir -p bin && ln -sfn "$$folder/files" $(@D:/bin=); \

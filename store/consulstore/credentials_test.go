@@ -28,7 +28,7 @@ func encrypted(t *testing.T) (url string, conf api.Config, install func(expired 
 	if err != nil {
 		t.Fatal(err)
 	}
-	consultest.New(t, 1, "-hcl", fmt.Sprintf(`ports { https = %d }, tls { https { ca_file = %q, cert_file = %q, key_file = %q, verify_incoming = true } }`,
+	consultest.New(t, 1, "-hcl", fmt.Sprintf(`ports { https = %d }, ca_file = %q, cert_file = %q, key_file = %q, verify_incoming_https = true`,
 		ports[0], certs.CA, certs.Server, certs.ServerKey))
 	own := api.TLSConfig{CAFile: certs.CA, CertFile: filepath.Join(dir, "own.pem"), KeyFile: filepath.Join(dir, "own-key.pem")}
 	return fmt.Sprintf("https://127.0.0.1:%d", ports[0]), api.Config{TLSConfig: own}, func(expired bool) {

@@ -22,7 +22,7 @@ const admin = "6d9aa5e1-07b5-4d5c-8e0a-1d6a4ce7b6a4"
 // restricted starts a server that refuses what no token allows.
 func restricted(t *testing.T) (addr string, client *api.Client) {
 	t.Helper()
-	addr = consultest.New(t, 1, "-hcl", `acl { enabled = true, default_policy = "deny", tokens { initial_management = "`+admin+`" } }`)[0].Addr()
+	addr = consultest.New(t, 1, "-hcl", `acl { enabled = true, default_policy = "deny", tokens { master = "`+admin+`" } }`)[0].Addr()
 	client, err := api.NewClient(&api.Config{Address: addr, Token: admin})
 	if err != nil {
 		t.Fatal(err)
@@ -101,7 +101,7 @@ func TestOpenIsRefused(t *testing.T) {
 		"at most 500 characters":                      {addr, Options{Name: strings.Repeat("a", 501)}, store.ErrInvalid},
 		"connection refused":                          {fmt.Sprintf("127.0.0.1:%d", ports[0]), Options{}, store.ErrUnavailable},
 		"no answer in time":                           {silent.Addr().String(), Options{}, store.ErrUnavailable},
-		"Namespaces are a Consul Enterprise feature":  {addr, Options{Config: api.Config{Namespace: "a"}}, store.ErrInvalid},
+		"a Consul Enterprise feature":                 {addr, Options{Config: api.Config{Namespace: "a"}}, store.ErrInvalid},
 		"the address includes a user name":            {"http://u:" + unknown + "@" + addr, Options{}, store.ErrInvalid},
 		"Unknown protocol scheme":                     {"ftp://" + addr, Options{}, store.ErrInvalid},
 		"no such file":                                {addr, Options{Config: api.Config{TokenFile: "absent"}}, store.ErrInvalid},

@@ -42,7 +42,7 @@ func TestHTTPS(t *testing.T) {
 	ports, err := testenv.FreePorts(1)
 	testenv.Check(t, err)
 	plain := consultest.New(t, 1, "-hcl", fmt.Sprintf(`ports { https = %d }
-		tls { https { ca_file = %q, cert_file = %q, key_file = %q, verify_incoming = true } }`, ports[0], certs.CA, certs.Server, certs.ServerKey))[0].Addr()
+		ca_file = %q, cert_file = %q, key_file = %q, verify_incoming_https = true`, ports[0], certs.CA, certs.Server, certs.ServerKey))[0].Addr()
 	host := testenv.Address(ports[0])
 	trusting := "consuls://" + host + "/?cacert=" + certs.CA
 	whole := trusting + "&cert=" + certs.Client + "&certkey=" + certs.ClientKey

@@ -10,15 +10,18 @@ import (
 
 	"github.com/tenure-go/tenure/internal/testenv"
 	"github.com/tenure-go/tenure/internal/testenv/etcdtest"
+	"github.com/tenure-go/tenure/internal/testenv/round"
 	"github.com/tenure-go/tenure/store"
 )
 
 // The client uses its endpoints in turn. So without special care half of the requests would go to
 // the learner, which refuses them.
 func TestALearnerAmongTheEndpointsRefusesNothing(t *testing.T) {
+	round.Also(t, "stores/breadth")
 	t.Parallel()
 	for name, server := range map[string]string{"newest": "", "oldest": etcdtest.Oldest} {
 		t.Run(name, func(t *testing.T) {
+			testenv.Representative(t, server == "")
 			t.Parallel()
 			opts := etcdtest.Options{Server: server}
 			c := etcdtest.New(t, opts)

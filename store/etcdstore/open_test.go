@@ -16,6 +16,7 @@ import (
 
 	"github.com/tenure-go/tenure/internal/testenv"
 	"github.com/tenure-go/tenure/internal/testenv/etcdtest"
+	"github.com/tenure-go/tenure/internal/testenv/round"
 	"github.com/tenure-go/tenure/store"
 )
 
@@ -302,9 +303,11 @@ func TestAClosedClientIsAClosedStore(t *testing.T) {
 // A user that may access only the keys under the prefix can do everything there. Elsewhere every
 // request is denied and has no effect.
 func TestRightsUnderThePrefixAreEnough(t *testing.T) {
+	round.Also(t, "stores/breadth")
 	t.Parallel()
 	for name, server := range map[string]string{"newest": "", "oldest": etcdtest.Oldest, "guarded": etcdtest.Guarded} {
 		t.Run(name, func(t *testing.T) {
+			testenv.Representative(t, server == "")
 			t.Parallel()
 			opts := etcdtest.Options{Server: server, Password: password, TLS: server == etcdtest.Guarded} // the client asks this server for its version over HTTP
 			conf := configOf(t, etcdtest.New(t, opts), opts)

@@ -9,6 +9,7 @@ import (
 
 	"github.com/tenure-go/tenure/internal/testenv"
 	"github.com/tenure-go/tenure/internal/testenv/etcdtest"
+	"github.com/tenure-go/tenure/internal/testenv/round"
 	"github.com/tenure-go/tenure/store"
 )
 
@@ -28,9 +29,11 @@ func TestWhichReadsAreCurrent(t *testing.T) {
 // A read that goes through etcd's log is counted there. It changes nothing, and works while the
 // database is full.
 func TestReadsThatCouldMissWritesGoThroughTheLog(t *testing.T) {
+	round.Also(t, "stores/breadth")
 	t.Parallel()
 	for name, server := range map[string]string{"newest": "", "oldest": etcdtest.Oldest} {
 		t.Run(name, func(t *testing.T) {
+			testenv.Representative(t, server == "")
 			t.Parallel()
 			opts := etcdtest.Options{Server: server, Quota: 1 << 20}
 			c := etcdtest.New(t, opts)

@@ -16,6 +16,7 @@ import (
 	"github.com/tenure-go/tenure/internal/format/keyspace"
 	"github.com/tenure-go/tenure/internal/testenv"
 	"github.com/tenure-go/tenure/internal/testenv/etcdtest"
+	"github.com/tenure-go/tenure/internal/testenv/round"
 	"github.com/tenure-go/tenure/store"
 )
 
@@ -26,9 +27,11 @@ func plainRig(t *testing.T) *rig {
 
 // This test has real Raft terms, which a restart begins.
 func TestAFreeSeatWaitsAfterAnEarlyEnd(t *testing.T) {
+	round.Also(t, "stores/breadth")
 	t.Parallel()
 	for name, server := range map[string]string{"newest": "", "oldest": etcdtest.Oldest} {
 		t.Run(name, func(t *testing.T) {
+			testenv.Representative(t, server == "")
 			t.Parallel()
 			opts := etcdtest.Options{Server: server}
 			c := etcdtest.New(t, opts)

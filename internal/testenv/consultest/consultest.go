@@ -24,9 +24,13 @@ type Server struct {
 // Cluster is a set of servers that form one Consul cluster.
 type Cluster []*Server
 
-// Binary returns the path of the server that "make consul" has built.
+// Binary returns the path of the server from "make consul", or else that from "make consul-old".
 func Binary() (string, error) {
-	return testenv.Built{Target: "consul", Program: "consul", Tool: "consul", Module: "github.com/hashicorp/consul"}.Path()
+	path, err := testenv.Built{Target: "consul", Program: "consul", Tool: "consul", Module: "github.com/hashicorp/consul"}.Path()
+	if old, missing := testenv.InBin("consul-old/bin/consul", "consul-old"); err != nil && missing == nil {
+		return old, nil
+	}
+	return path, err
 }
 
 // New starts a cluster for one test.

@@ -21,7 +21,11 @@ const (
 
 // Binary returns the path of the etcd binary that these options require.
 func (o Options) Binary() (string, error) {
-	path, err := testenv.Built{Target: "etcd", Program: "etcd", Tool: cmp.Or(o.Server, newest), Module: "go.etcd.io/etcd/server/v3"}.Path()
+	target := "etcd"
+	if o.Server != "" {
+		target = "etcd-old"
+	}
+	path, err := testenv.Built{Target: target, Program: "etcd", Tool: cmp.Or(o.Server, newest), Module: "go.etcd.io/etcd/server/v3"}.Path()
 	if err != nil || !o.SettableClocks && !o.StallableDisks {
 		return path, err
 	}
