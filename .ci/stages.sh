@@ -8,6 +8,9 @@ export TENURE_REQUIRE_STORES=all TENURE_REQUIRE_SPIN=1
 export GOTOOLCHAIN=local
 # CI is short of processor time, not of memory. The compiler, the linker and the simulations spend much of it on garbage collection.
 export GOGC=400
+# Most of CI's time goes to the compiler, and a seventh of that to debug information. Stack traces don't need it.
+GOFLAGS="$(go env GOFLAGS) -gcflags=all=-dwarf=false"
+export GOFLAGS
 
 # need PACKAGE... installs those of Debian's packages that are missing.
 need() {

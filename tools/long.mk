@@ -7,7 +7,7 @@ ONLY  ?=
 SCALE ?= 1
 
 .PHONY: round
-round: ## run all long tests, in eight groups; needs root on Debian
+round: ## run all long tests, in ten groups; needs root on Debian
 	@SCALE=$(SCALE) .ci/round $(ONLY)
 
 # As many as there is time for: make simulate SCALE=10. The seeds of an earlier run: make simulate TENURE_SEED=607

@@ -32,7 +32,7 @@ const (
 // request leaves the site.
 func TestSite(t *testing.T) {
 	if *siteFlag == "" {
-		t.Skip(`".ci/run site" runs this test`)
+		t.Skip(`"make round ONLY=downloads" runs this test`)
 	}
 	files := os.DirFS(*siteFlag)
 	if index, err := fs.ReadFile(files, "index.html"); err != nil || !strings.Contains(string(index), siteBase+"assets/") {

@@ -2,5 +2,5 @@
 // certificates or passwords. Tests can kill, freeze and restart the processes, cut them off from
 // each other, and make their disks hang.
 //
-// "make etcd" builds the servers.
+// "make etcd etcd-old" builds the servers.
 package etcdtest
