@@ -1,6 +1,7 @@
 package once_test
 
 import (
+	"context"
 	"errors"
 	"slices"
 	"strings"
@@ -8,6 +9,7 @@ import (
 	"time"
 
 	"github.com/tenure-go/tenure"
+	"github.com/tenure-go/tenure/internal/format/keyspace"
 	"github.com/tenure-go/tenure/once"
 	"github.com/tenure-go/tenure/store/faultstore"
 )
@@ -383,4 +385,46 @@ func (f *fleet) expectPaused(want string) {
 	if strings.Join(got, " ") != want {
 		f.t.Errorf("paused jobs %q, want %q", got, want)
 	}
+}
+
+// delayFirstWrite delays the replica's next commit that writes a key with the prefix.
+func (a *app) delayFirstWrite(prefix string) {
+	a.st.Inject(faultstore.Fault{Kind: faultstore.Delay, Ops: faultstore.OpCommit, Match: changes(prefix), Count: 1, Delay: 3 * time.Second})
+}
+
+func TestOldNameDoesNotRepeatATimeThatRanSinceItsRead(t *testing.T) {
+	inFleet(t, func(t *testing.T, f *fleet) {
+		old := f.app("a", "s", "tick  1")
+		pass(time.Minute)
+		f.app("b", "s", "tock  1")
+		until(t, "59m")
+		old.delayFirstWrite(keyspace.DataPrefix + keyspace.RunsOf("s/tick"))
+		until(t, "1h0m1s")
+		if r, err := once.Do(t.Context(), f.st, "s/tock", once.Every(time.Hour), nothing, once.Options{}); err != nil || r.State != once.Done {
+			t.Errorf("the run under the new name: %+v, %v", r, err)
+		}
+		until(t, "1h10m")
+		f.expect("")
+	})
+}
+
+func TestOldNameWaitsForARunThatBeganSinceItsRead(t *testing.T) {
+	inFleet(t, func(t *testing.T, f *fleet) {
+		old := f.app("a", "s", "tick  1")
+		pass(time.Minute)
+		f.app("b", "s", "tock  1")
+		until(t, "59m")
+		old.delayFirstWrite(keyspace.DataPrefix + keyspace.RunsOf("s/tick"))
+		until(t, "1h0m1s")
+		_, err := once.Now(t.Context(), f.st, "s/tock", func(context.Context, once.Run) error {
+			pass(time.Minute)
+			f.expect("")
+			return nil
+		}, once.Options{})
+		noError(t, err)
+		until(t, "1h10m")
+		if runs := f.taken(); len(runs) != 1 {
+			t.Errorf("runs after the manual one: %+v, want one", runs)
+		}
+	})
 }

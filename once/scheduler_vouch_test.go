@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"math/rand/v2"
+	"slices"
 	"strings"
 	"sync"
 	"testing"
@@ -288,6 +289,41 @@ func TestAResultThatOnlyItsHostKnowsIsWrittenBack(t *testing.T) {
 		until(t, "33m")
 		j.expect(t, "ran")
 		s.expect("job", "done")
+	})
+}
+
+// The replica that has only watched a run remembers it as unfinished. Both replicas find no record, and its write arrives second.
+func TestSlowWriteBackDoesNotReplaceAResult(t *testing.T) {
+	afterEachLoss(t, func(t *testing.T, s *lossy, restart func()) {
+		var j journal
+		task := everyTwoMinutes(j.work("ran", 2*time.Second, nil))
+		replicas := []*lossyReplica{s.start("a", task), s.start("b", task)}
+		until(t, "32m1s")
+		s.crash()
+		for state, delay := range map[string]time.Duration{`"done"`: time.Second, `"running"`: 3 * time.Second} {
+			writesState := func(c faultstore.Call) bool {
+				return slices.ContainsFunc(c.Tx.Then, func(op store.Op) bool { return strings.Contains(string(op.Value), state) })
+			}
+			for _, r := range replicas {
+				r.st.Inject(faultstore.Fault{Kind: faultstore.Delay, Ops: faultstore.OpCommit, Delay: delay, Match: writesState})
+			}
+		}
+		until(t, "32m20s")
+		restart()
+		st := s.open()
+		defer st.Close()
+		wasDone := false
+		for range 60 { // even a moment does harm, because both replicas may die in it
+			pass(500 * time.Millisecond)
+			records, _ := once.Records(t.Context(), st, "job") // fails during the wait after the loss
+			isDone := len(records) == 1 && records[0].State == once.Done
+			if wasDone && !isDone {
+				t.Fatalf("the result was replaced by %+v", records)
+			}
+			wasDone = isDone
+		}
+		s.expect("job", "done")
+		j.expect(t, "ran")
 	})
 }
 

@@ -384,6 +384,20 @@ func TestListWaitsForTheEndOfAPause(t *testing.T) {
 	})
 }
 
+func TestLateListDoesNotChangeAPausedGroup(t *testing.T) {
+	inMemory(t, 0, func(c *crew) {
+		tenants := useTable(c, "x")
+		c.add("a").st.Inject(lateOnce("spec", 3*listRound))
+		tenants.set("y")
+		c.pass(listRound)
+		c.setPause(true)
+		c.pass(5 * listRound)
+		if got := c.status().Spec.Names; !slices.Equal(got, []string{"x"}) {
+			c.Errorf("the shards changed to %q during the pause", got)
+		}
+	})
+}
+
 func TestListWarnsIfTheStoreIsFull(t *testing.T) {
 	inMemory(t, 0, func(c *crew) {
 		tenants := useTable(c, "x")
