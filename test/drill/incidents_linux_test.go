@@ -56,9 +56,9 @@ var incidents = []scenario{
 	{name: "a slot's command fails, and its member exits", raises: failing, play: breaks(run + "--slots 1 -- work 30")},
 	{name: "a job fails in each try", raises: alerts("JobFailed"), play: jobFails},
 
-	{name: "a Python shard works on after depose", raises: alerts("ShardStuck"), play: shardWorksOn},
+	{name: "a Python shard with never_exit works on after depose", raises: alerts("ShardStuck"), play: shardWorksOn},
 	{name: "a stop command fails", raises: alerts("WorkNotStopped"), play: stopCommandFails},
-	{name: "a Go leader hangs", raises: alerts("WorkNotStopped"), play: goLeaderHangs},
+	{name: "a Go leader with NeverExit hangs", raises: alerts("WorkNotStopped"), play: goLeaderHangs},
 	{name: "a crontab gets a bad line", raises: alerts("CrontabRefused"), play: crontabIsBad},
 	{name: "the last standby dies", raises: alerts("MemberNotScraped", "ElectionHasNoStandby"), play: standbyDies},
 	{name: "a pause is forgotten", raises: alerts("PauseForgotten"), play: pauseIsForgotten},

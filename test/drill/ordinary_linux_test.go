@@ -46,7 +46,7 @@ func hourly(d time.Duration) string {
 
 // The host dies during a run, and is back after two minutes.
 func hostCrashes(s *site) {
-	first, second := s.fleet(hourly(2*time.Minute) + "echo the run begins; sleep 40")
+	first, second := s.fleet("# tenure: repeatable --retry lost", hourly(2*time.Minute)+"echo the run begins; sleep 40")
 	s.monitor()
 	s.awaitPrinted("the run begins", 1)
 	if last := len(second) - 1; strings.Contains(second[last].output(), "the run begins") {

@@ -13,4 +13,4 @@ def work(term):
         time.sleep(1)
 
 
-tenure.shards("work", 1, work, ttl=30)
+tenure.shards("work", 1, work, ttl=30, never_exit=True)

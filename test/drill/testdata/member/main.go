@@ -24,7 +24,8 @@ func main() {
 	if err != nil {
 		log.Fatal(err)
 	}
-	log.Fatal(service.New(st, "work", service.Options{Member: tenure.Options{TTL: 30 * time.Second, Health: health}}).Run(ctx, work))
+	member := tenure.Options{TTL: 30 * time.Second, Health: health, NeverExit: true} // otherwise hung work ends with its process
+	log.Fatal(service.New(st, "work", service.Options{Member: member}).Run(ctx, work))
 }
 
 var hangs atomic.Bool
