@@ -76,7 +76,7 @@ var ends = []end{
 	{"job", "raises its cancellation", "cancels", "TERM", yielded, "asyncio node"},
 	{"job", "raises its cancellation", "", "TERM to a shared agent", yielded, "asyncio node"},
 	{"job", "returns", "", "TERM to a shared agent", "done", threaded + " node"},
-	{"job", "polls", "", "TERM to a shared agent", cutOff, ""},
+	{"job", "polls", "", "TERM to a shared agent", cutOff, threaded + " node"}, // asyncio cancels it before it can look
 	{"job", "subscribes", "", "TERM to a shared agent", cutOff, ""},
 	{"job", "hangs", "exits", "TERM", yielded, threaded + " asyncio"}, // Python raises the exit inside the job
 	{"job", "hangs", "exits", "TERM", cutOff, "node"},
