@@ -19,7 +19,7 @@ func (m *master) withDedicatedClient(ctx context.Context, use func(*master) erro
 	conf.MaintNotificationsConfig = &maintnotifications.Config{Mode: maintnotifications.ModeDisabled}
 	dialing, cancel := context.WithTimeout(ctx, quiet+2*m.dialTime+requestTime)
 	defer cancel()
-	own, err := dialIf(dialing, conf, m.names, func(_ context.Context, own *master) error {
+	own, err := dialIf(dialing, conf, m.nw, func(_ context.Context, own *master) error {
 		own.AddHook(hangUp{ctx})
 		return nil
 	})

@@ -15,7 +15,6 @@ import (
 	"github.com/tenure-go/tenure/internal/testenv"
 	"github.com/tenure-go/tenure/internal/testenv/redistest"
 	"github.com/tenure-go/tenure/store"
-	"github.com/tenure-go/tenure/store/internal/lookup"
 )
 
 func TestManyCommitsToADistantServerShareRoundTrips(t *testing.T) {
@@ -54,9 +53,9 @@ func TestManyCommitsToADistantServerShareRoundTrips(t *testing.T) {
 
 func TestEachCommitOfABatchHasItsOwnOutcome(t *testing.T) {
 	t.Parallel()
-	s, names := redistest.New(t), new(lookup.Resolver)
-	defer names.Close()
-	m, err := dial(t.Context(), redis.Options{Addr: s.Addr()}, names)
+	s, nw := redistest.New(t), new(network)
+	defer nw.names.Close()
+	m, err := dial(t.Context(), redis.Options{Addr: s.Addr()}, nw)
 	testenv.Check(t, err)
 	defer func() { _ = m.Close() }()
 	send := func(replicas int) []commitResult {

@@ -35,7 +35,7 @@ func TestCloseWaitsForAnAnswerOnItsWay(t *testing.T) {
 		return lateConn{conn, reads}, err
 	}
 	testenv.Check(t, testenv.Retry(t, func(testenv.Scale) error {
-		m, err := dial(t.Context(), *conf, nil)
+		m, err := dial(t.Context(), *conf, new(network))
 		testenv.Check(t, err)
 		for len(reads) > 0 {
 			<-reads

@@ -12,7 +12,6 @@ import (
 
 	"github.com/tenure-go/tenure/internal/concurrency/retry"
 	"github.com/tenure-go/tenure/store"
-	"github.com/tenure-go/tenure/store/internal/lookup"
 	"github.com/tenure-go/tenure/store/internal/redial"
 )
 
@@ -83,12 +82,12 @@ func (t target) connection(ctx context.Context, opts Options, key string) (conne
 }
 
 func (t target) reachCluster(ctx context.Context, opts Options, key string) (_ connection, err error) {
-	c := &cluster{standalone: &standalone{replicas: newQuorum(opts, true), names: new(lookup.Resolver)}, conf: *t.server, key: key}
+	c := &cluster{standalone: &standalone{replicas: newQuorum(opts, true), nw: new(network)}, conf: *t.server, key: key}
 	c.seeds, c.replicas.inCluster = append([]string{c.conf.Addr}, t.nodes...), true
-	c.conf.Dialer = t.dialer(c.names)
+	c.conf.Dialer = t.dialer(&c.nw.names)
 	c.link, err = redial.Open(ctx, c.dial)
 	if err != nil {
-		c.names.Close()
+		c.nw.names.Close()
 		return nil, err
 	}
 	return c, nil
@@ -125,7 +124,7 @@ func (c *cluster) dial(ctx context.Context, try int) (*master, error) {
 // locate starts at address and follows redirections to the node that owns the slot.
 func (c *cluster) locate(ctx context.Context, address string) (m *master, err error) {
 	for range maxHops {
-		m, err = dialIf(ctx, c.options(address), c.names, c.hasSlot)
+		m, err = dialIf(ctx, c.options(address), c.nw, c.hasSlot)
 		if !answered(err, moved) {
 			return m, explainCluster(err)
 		}
@@ -237,7 +236,7 @@ func (c *cluster) movedTo(address string) {
 // visit returns a sender that opens a temporary connection to address for each command.
 func (c *cluster) visit(address string) sender {
 	return func(ctx context.Context, cmd invocation) (r reply, err error) {
-		node := master{conf: c.options(address), names: c.names}
+		node := master{conf: c.options(address), nw: c.nw}
 		err = node.withDedicatedClient(ctx, func(m *master) error {
 			r, err = m.sender(c.replicas)(ctx, cmd)
 			return err

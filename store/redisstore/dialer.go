@@ -6,6 +6,7 @@ import (
 	"crypto/tls"
 	"fmt"
 	"net"
+	"sync"
 	"syscall"
 	"time"
 
@@ -24,6 +25,17 @@ const (
 	// Redis server doesn't block the store for this long, because redial.Link starts further attempts in parallel.
 	connectTime = 8 * time.Second
 )
+
+// network holds what all connections of a store share.
+type network struct {
+	names    lookup.Resolver
+	refusals sync.Map // a *refusalHook for each address
+}
+
+func (nw *network) refusalHook(address string) redis.Hook {
+	hook, _ := nw.refusals.LoadOrStore(address, new(refusalHook))
+	return hook.(*refusalHook)
+}
 
 // complete fills in conf so that timeouts are the same with every version of go-redis, and installs a dialer whose failures go-redis does
 // not log.

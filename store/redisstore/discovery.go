@@ -13,7 +13,6 @@ import (
 	"github.com/redis/go-redis/v9"
 
 	"github.com/tenure-go/tenure/store"
-	"github.com/tenure-go/tenure/store/internal/lookup"
 )
 
 // A go-redis Sentinel client doesn't expose its sentinels: its options contain only a dialer that connects to the master. The store needs
@@ -108,8 +107,8 @@ func listSentinels(ctx context.Context, client *redis.Options, address, name str
 	conf := &redis.FailoverOptions{
 		MasterName: name, SentinelAddrs: []string{address}, DB: client.DB, TLSConfig: client.TLSConfig, ClientName: client.ClientName,
 	}
-	s := &sentinels{conf: conf, replicas: newQuorum(Options{}, true), names: new(lookup.Resolver)}
-	defer s.names.Close()
+	s := &sentinels{conf: conf, replicas: newQuorum(Options{}, true), nw: new(network)}
+	defer s.nw.names.Close()
 	defer s.asking.Wait()
 	_, err := s.locate(ctx)
 	if errors.Is(err, store.ErrDenied) && client.Password != "" {

@@ -39,7 +39,7 @@ func TestALoginTakesFewRoundTrips(t *testing.T) {
 			t.Errorf("want %d round trips, and notifications of maintenance: %v; got\n%s", trips, maintenance, sent)
 		}
 	}
-	m, err := dial(t.Context(), conf, nil)
+	m, err := dial(t.Context(), conf, new(network))
 	testenv.Check(t, err)
 	testenv.CloseAtEnd(t, m)
 	_, err = m.inCluster(t.Context())
@@ -68,7 +68,7 @@ func TestAServerThatAnnouncesMaintenanceIsAskedTo(t *testing.T) {
 	m, err := dial(t.Context(), redis.Options{Addr: server(t).Addr(), Dialer: func(ctx context.Context, network, address string) (net.Conn, error) {
 		conn, err := new(net.Dialer).DialContext(ctx, network, address)
 		return announcing{recorded{conn, writes}}, err
-	}}, nil)
+	}}, new(network))
 	testenv.Check(t, err)
 	testenv.CloseAtEnd(t, m)
 	testenv.Check(t, m.Ping(t.Context()).Err())

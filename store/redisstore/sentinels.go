@@ -38,7 +38,7 @@ type sentinels struct {
 	conf      *redis.FailoverOptions
 	client    *redis.Options // see target.client
 	replicas  *quorum
-	names     *lookup.Resolver
+	nw        *network
 	dialer    lookup.DialFunc // nil for the default dialer
 	asking    sync.WaitGroup  // one goroutine for each query in flight
 	stopWatch func()
@@ -83,7 +83,7 @@ func (s *sentinels) dial(ctx context.Context, try int) (*master, error) {
 	if s.client != nil {
 		conf := loginOf(s.client)
 		conf.Addr, conf.Dialer = address, nil
-		return dial(ctx, *conf, s.names)
+		return dial(ctx, *conf, s.nw)
 	}
 	c := s.conf
 	conf := s.options(address, c.Username, c.Password)
@@ -92,7 +92,7 @@ func (s *sentinels) dial(ctx context.Context, try int) (*master, error) {
 	conf.MinIdleConns, conf.MaxIdleConns, conf.MaxActiveConns = c.MinIdleConns, c.MaxIdleConns, c.MaxActiveConns
 	conf.ConnMaxIdleTime, conf.ConnMaxLifetime = c.ConnMaxIdleTime, c.ConnMaxLifetime
 	newer.Copy(conf, c, "MaxConcurrentDials", "ConnMaxLifetimeJitter")
-	return dial(ctx, *conf, s.names)
+	return dial(ctx, *conf, s.nw)
 }
 
 // options returns the options that the master and the sentinels have in common.
@@ -116,7 +116,9 @@ func (s *sentinels) addresses() []string {
 
 func (s *sentinels) connect(addresses []string) (clients []*redis.SentinelClient) {
 	for _, address := range addresses {
-		clients = append(clients, redis.NewSentinelClient(complete(s.options(address, s.conf.SentinelUsername, s.conf.SentinelPassword), s.names)))
+		c := redis.NewSentinelClient(complete(s.options(address, s.conf.SentinelUsername, s.conf.SentinelPassword), &s.nw.names))
+		c.AddHook(s.nw.refusalHook(address))
+		clients = append(clients, c)
 	}
 	return clients
 }
