@@ -29,8 +29,8 @@ const (
 
 // TestManyScheduledTimes runs a job every 2 s on three hosts whose clocks differ by up to 2 s. One
 // host after the other is killed, stopped or cut off, and replies are lost. Each scheduled time must
-// have one recorded success, and no two runs may overlap. If lost runs are not repeated, no time may
-// have two runs.
+// have one recorded success or three lost tries, and no two runs may overlap. If lost runs are not
+// repeated, no time may have two runs.
 func TestManyScheduledTimes(t *testing.T) {
 	round.Also(t, "simulations")
 	t.Parallel()
@@ -273,6 +273,7 @@ func (s *simulation) check() {
 		at := at.UTC()
 		ends := s.ended[at]
 		switch {
+		case s.again && s.begun[at] == 3 && ends[once.Lost] == 1 && ends[once.Done] == 0: // see Options.Retries
 		case s.again && ends[once.Done] != 1:
 			s.t.Errorf("%v has %d recorded successes, and %d runs", at, ends[once.Done], s.begun[at])
 		case !s.again && (s.begun[at] > 1 || max(ends[once.Done], ends[once.Lost]) != 1): // a late result may follow a loss
