@@ -29,12 +29,12 @@ const (
 // network holds what all connections of a store share.
 type network struct {
 	names    lookup.Resolver
-	refusals sync.Map // a *refusalHook for each address
+	limiters sync.Map // a *loginLimiter for each address
 }
 
-func (nw *network) refusalHook(address string) redis.Hook {
-	hook, _ := nw.refusals.LoadOrStore(address, new(refusalHook))
-	return hook.(*refusalHook)
+func (nw *network) limiter(address string) *loginLimiter {
+	l, _ := nw.limiters.LoadOrStore(address, new(loginLimiter))
+	return l.(*loginLimiter)
 }
 
 // complete fills in conf so that timeouts are the same with every version of go-redis, and installs a dialer whose failures go-redis does

@@ -29,6 +29,7 @@ func answerIn(err error) string {
 }
 
 const (
+	noLogin        = "NOAUTH"
 	noPermission   = "NOPERM"
 	outOfMemory    = "OOM"
 	unknownCommand = "ERR unknown command"
@@ -43,7 +44,7 @@ var answers = []struct {
 	kind   error
 	remedy string
 }{
-	{"NOAUTH", store.ErrDenied, noPassword},
+	{noLogin, store.ErrDenied, noPassword},
 	{"ERR Protocol error: unauthenticated", store.ErrDenied, noPassword}, // sent instead of NOAUTH for a long command
 	{"WRONGPASS", store.ErrDenied, "check the user and the password"},
 	{"ERR invalid password", store.ErrDenied, "check the password"},

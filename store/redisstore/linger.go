@@ -8,6 +8,8 @@ import (
 	"time"
 
 	"github.com/redis/go-redis/v9"
+
+	"github.com/tenure-go/tenure/internal/concurrency/retry"
 )
 
 // go-redis closes a connection when a request on it times out. A brief server stall would therefore close all of a leader's connections,
@@ -21,6 +23,9 @@ const lingerTime = time.Minute
 
 // send sends a pipeline, and returns its commands. Each command has its own error.
 func (m *master) send(ctx context.Context, p redis.Pipeliner) []redis.Cmder {
+	if retry.IsUrgent(ctx) {
+		m.logins.resume()
+	}
 	cmds := p.Cmds()
 	select {
 	case client := <-m.lingering:
@@ -28,6 +33,7 @@ func (m *master) send(ctx context.Context, p redis.Pipeliner) []redis.Cmder {
 	default:
 		execute(ctx, p)
 	}
+	m.logins.record(cmds[0].Err())
 	return cmds
 }
 

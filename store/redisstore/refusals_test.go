@@ -11,14 +11,17 @@ import (
 	"os"
 	"strconv"
 	"strings"
+	"sync"
 	"testing"
 	"testing/synctest"
 	"time"
 
 	"github.com/redis/go-redis/v9"
 
+	"github.com/tenure-go/tenure/internal/concurrency/retry"
 	"github.com/tenure-go/tenure/internal/testenv"
 	"github.com/tenure-go/tenure/internal/testenv/redistest"
+	"github.com/tenure-go/tenure/store"
 )
 
 // connections returns how many connections s has accepted.
@@ -87,32 +90,29 @@ func (e serverError) Error() string { return string(e) }
 func (serverError) RedisError()     {}
 
 func TestPauseAfterRefusedLogins(t *testing.T) {
-	const wrongPassword, noPassword = serverError("WRONGPASS"), serverError("NOAUTH")
+	const wrongPassword = serverError("WRONGPASS")
 	for _, c := range []struct {
 		name    string
 		refused time.Duration // how long the server has refused logins
-		command string        // the command that is sent last
-		result  error
+		last    error
 		want    time.Duration
 	}{
-		{"first refusal", 0, "auth", wrongPassword, 0},
-		{"short refusal", 2 * time.Second, "auth", wrongPassword, time.Second / 2},
-		{"long refusal", time.Hour, "auth", wrongPassword, time.Second},
-		{"login succeeds", time.Hour, "hello", nil, 0},
-		{"server is down", time.Hour, "hello", io.EOF, 0},
-		{"HELLO is refused, but AUTH may work", time.Hour, "hello", noPassword, 0},
-		{"an old connection is refused", time.Hour, "ping", noPassword, 0},
+		{"first refusal", 0, wrongPassword, 0},
+		{"short refusal", 2 * time.Second, wrongPassword, time.Second / 2},
+		{"long refusal", time.Hour, wrongPassword, time.Second},
+		{"success", time.Hour, nil, 0},
+		{"server is down", time.Hour, io.EOF, 0},
+		{"an open connection has no login", time.Hour, serverError(noLogin), 0},
+		{"an open connection lacks a right", time.Hour, serverError(noPermission), 0},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
-				hook := new(refusalHook)
-				send := func(command string, result error) {
-					_ = hook.ProcessHook(func(context.Context, redis.Cmder) error { return result })(t.Context(), redis.NewCmd(t.Context(), command))
-				}
-				dial := hook.DialHook(func(context.Context, string, string) (net.Conn, error) { return nil, io.EOF })
-				send("auth", wrongPassword)
+				var l loginLimiter
+				dial := l.limit(func(context.Context, string, string) (net.Conn, error) { return nil, io.EOF })
+				l.record(wrongPassword)
 				time.Sleep(c.refused)
-				send(c.command, c.result)
+				l.record(wrongPassword)
+				l.record(c.last)
 				start := time.Now()
 				for time.Since(start) < time.Minute {
 					conn, err := dial(t.Context(), "tcp", "")
@@ -121,7 +121,7 @@ func TestPauseAfterRefusedLogins(t *testing.T) {
 					}
 					_, err = conn.Write(nil)
 					wantError(t, err, wrongPassword, "WRONGPASS")
-					send("auth", errors.Unwrap(err)) // must not extend the pause
+					l.record(errors.Unwrap(err)) // must not extend the pause
 					time.Sleep(time.Millisecond)
 				}
 				if got := time.Since(start); got != c.want {
@@ -130,4 +130,50 @@ func TestPauseAfterRefusedLogins(t *testing.T) {
 			})
 		})
 	}
+}
+
+// dialWithoutPool returns a client of s that logs in again for each request.
+func dialWithoutPool(t *testing.T, s *redistest.Server, conf redis.Options) *master {
+	t.Helper()
+	conf.Addr, conf.ConnMaxLifetime = s.Addr(), time.Nanosecond
+	m, err := dial(t.Context(), conf, new(network))
+	testenv.Check(t, err)
+	testenv.CloseAtEnd(t, m)
+	return m
+}
+
+func ping(ctx context.Context, m *master) error {
+	_, err := m.sender(newQuorum(Options{}, false))(ctx, invocation{args: []any{"PING"}})
+	return err
+}
+
+func TestUrgentHeartbeatIgnoresLoginPause(t *testing.T) {
+	t.Parallel()
+	m := dialWithoutPool(t, server(t), redis.Options{})
+	m.logins.err, m.logins.until = serverError("WRONGPASS"), time.Now().Add(time.Hour)
+	wantError(t, ping(retry.Heartbeat(t.Context(), false), m), store.ErrDenied, "WRONGPASS")
+	testenv.Check(t, ping(retry.Heartbeat(t.Context(), true), m))
+}
+
+func TestOnConnectMayTrySeveralPasswords(t *testing.T) {
+	t.Parallel()
+	s := redistest.New(t)
+	do(t, s, "ACL SETUSER app on >current +@all", "ACL SETUSER default off")
+	m := dialWithoutPool(t, s, redis.Options{OnConnect: func(ctx context.Context, c *redis.Conn) error {
+		for range 50 { // long enough for the logins to overlap
+			_ = c.AuthACL(ctx, "app", "next").Err()
+		}
+		return c.AuthACL(ctx, "app", "current").Err()
+	}})
+	var callers sync.WaitGroup
+	for range 4 {
+		callers.Go(func() {
+			for range 10 {
+				if err := ping(t.Context(), m); err != nil {
+					t.Error(err)
+				}
+			}
+		})
+	}
+	callers.Wait()
 }

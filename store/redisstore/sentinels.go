@@ -116,9 +116,7 @@ func (s *sentinels) addresses() []string {
 
 func (s *sentinels) connect(addresses []string) (clients []*redis.SentinelClient) {
 	for _, address := range addresses {
-		c := redis.NewSentinelClient(complete(s.options(address, s.conf.SentinelUsername, s.conf.SentinelPassword), &s.nw.names))
-		c.AddHook(s.nw.refusalHook(address))
-		clients = append(clients, c)
+		clients = append(clients, redis.NewSentinelClient(complete(s.options(address, s.conf.SentinelUsername, s.conf.SentinelPassword), &s.nw.names)))
 	}
 	return clients
 }
