@@ -28,7 +28,7 @@ func TestASlowLoginOpensASpareConnection(t *testing.T) {
 		}
 		return new(net.Dialer).DialContext(ctx, network, address)
 	}
-	m, err := dial(allowingSpare(t.Context()), conf, nil)
+	m, err := dial(allowingSpare(t.Context()), conf, new(network))
 	testenv.Check(t, err)
 	testenv.CloseAtEnd(t, m)
 	m.spare.Wait()
