@@ -5,8 +5,8 @@ go 1.27.0
 // This module runs a server. etcd 3.7.1 does not sync the folder of a snapshot that it has received, and with its gRPC a client can
 // exhaust the memory (CVE-2026-84304). 3.7.2 mends both, but has a golang.org/x/net with a fault in HTTP/2 (CVE-2026-78669).
 require (
-	github.com/tenure-go/tenure v0.0.0-20270110000615-0c9365bfce6d
-	github.com/tenure-go/tenure/store/etcdstore v0.0.0-20270110000615-0c9365bfce6d
+	github.com/tenure-go/tenure v0.0.0-20270110022641-a618358ef55f
+	github.com/tenure-go/tenure/store/etcdstore v0.0.0-20270110022641-a618358ef55f
 	go.etcd.io/bbolt v1.5.0
 	go.etcd.io/etcd/api/v3 v3.7.3
 	go.etcd.io/etcd/client/pkg/v3 v3.7.3

@@ -9,12 +9,12 @@ require (
 	github.com/hashicorp/raft-boltdb/v2 v2.3.1
 	github.com/jackc/pgx/v5 v5.14.1
 	github.com/prometheus/client_golang v1.25.0
-	github.com/tenure-go/tenure v0.0.0-20270110000615-0c9365bfce6d
-	github.com/tenure-go/tenure/embedded v0.0.0-20270110000615-0c9365bfce6d
-	github.com/tenure-go/tenure/promtrace v0.0.0-20270110000615-0c9365bfce6d
-	github.com/tenure-go/tenure/raftlead v0.0.0-20270110000615-0c9365bfce6d
-	github.com/tenure-go/tenure/store/etcdstore v0.0.0-20270110000615-0c9365bfce6d
-	github.com/tenure-go/tenure/store/pgstore v0.0.0-20270110000615-0c9365bfce6d
+	github.com/tenure-go/tenure v0.0.0-20270110022641-a618358ef55f
+	github.com/tenure-go/tenure/embedded v0.0.0-20270110022641-a618358ef55f
+	github.com/tenure-go/tenure/promtrace v0.0.0-20270110022641-a618358ef55f
+	github.com/tenure-go/tenure/raftlead v0.0.0-20270110022641-a618358ef55f
+	github.com/tenure-go/tenure/store/etcdstore v0.0.0-20270110022641-a618358ef55f
+	github.com/tenure-go/tenure/store/pgstore v0.0.0-20270110022641-a618358ef55f
 )
 
 require (

@@ -4,9 +4,9 @@ go 1.27.0
 
 require (
 	github.com/go-logr/logr v1.4.2
-	github.com/tenure-go/tenure v0.0.0-20270110000615-0c9365bfce6d
-	github.com/tenure-go/tenure/promtrace v0.0.0-20270110000615-0c9365bfce6d
-	github.com/tenure-go/tenure/store/kubestore v0.0.0-20270110000615-0c9365bfce6d
+	github.com/tenure-go/tenure v0.0.0-20270110022641-a618358ef55f
+	github.com/tenure-go/tenure/promtrace v0.0.0-20270110022641-a618358ef55f
+	github.com/tenure-go/tenure/store/kubestore v0.0.0-20270110022641-a618358ef55f
 	k8s.io/api v0.34.0
 	k8s.io/apimachinery v0.34.0
 	k8s.io/client-go v0.34.0

@@ -13,18 +13,18 @@ require (
 	github.com/redis/go-redis/v9 v9.24.1
 	github.com/spf13/cobra v1.10.2
 	github.com/spf13/pflag v1.1.0
-	github.com/tenure-go/tenure v0.0.0-20270110000615-0c9365bfce6d
-	github.com/tenure-go/tenure/embedded v0.0.0-20270110000615-0c9365bfce6d
-	github.com/tenure-go/tenure/promtrace v0.0.0-20270110000615-0c9365bfce6d
-	github.com/tenure-go/tenure/store/consulstore v0.0.0-20270110000615-0c9365bfce6d
-	github.com/tenure-go/tenure/store/etcdstore v0.0.0-20270110000615-0c9365bfce6d
-	github.com/tenure-go/tenure/store/kubestore v0.0.0-20270110000615-0c9365bfce6d
-	github.com/tenure-go/tenure/store/mysqlstore v0.0.0-20270110000615-0c9365bfce6d
-	github.com/tenure-go/tenure/store/natsstore v0.0.0-20270110000615-0c9365bfce6d
-	github.com/tenure-go/tenure/store/pgstore v0.0.0-20270110000615-0c9365bfce6d
-	github.com/tenure-go/tenure/store/redisstore v0.0.0-20270110000615-0c9365bfce6d
-	github.com/tenure-go/tenure/store/s3store v0.0.0-20270110000615-0c9365bfce6d
-	github.com/tenure-go/tenure/store/sqlitestore v0.0.0-20270110000615-0c9365bfce6d
+	github.com/tenure-go/tenure v0.0.0-20270110022641-a618358ef55f
+	github.com/tenure-go/tenure/embedded v0.0.0-20270110022641-a618358ef55f
+	github.com/tenure-go/tenure/promtrace v0.0.0-20270110022641-a618358ef55f
+	github.com/tenure-go/tenure/store/consulstore v0.0.0-20270110022641-a618358ef55f
+	github.com/tenure-go/tenure/store/etcdstore v0.0.0-20270110022641-a618358ef55f
+	github.com/tenure-go/tenure/store/kubestore v0.0.0-20270110022641-a618358ef55f
+	github.com/tenure-go/tenure/store/mysqlstore v0.0.0-20270110022641-a618358ef55f
+	github.com/tenure-go/tenure/store/natsstore v0.0.0-20270110022641-a618358ef55f
+	github.com/tenure-go/tenure/store/pgstore v0.0.0-20270110022641-a618358ef55f
+	github.com/tenure-go/tenure/store/redisstore v0.0.0-20270110022641-a618358ef55f
+	github.com/tenure-go/tenure/store/s3store v0.0.0-20270110022641-a618358ef55f
+	github.com/tenure-go/tenure/store/sqlitestore v0.0.0-20270110022641-a618358ef55f
 	go.etcd.io/etcd/client/v3 v3.7.5
 	golang.org/x/net v0.65.0
 	golang.org/x/sys v0.51.0

@@ -4,7 +4,7 @@ go 1.27.0
 
 // As old as that of store/etcdstore, for programs that embed an etcd server.
 require (
-	github.com/tenure-go/tenure v0.0.0-20270110000615-0c9365bfce6d
+	github.com/tenure-go/tenure v0.0.0-20270110022641-a618358ef55f
 	google.golang.org/grpc v1.59.0
 	google.golang.org/protobuf v1.33.0
 )

@@ -4,7 +4,7 @@ go 1.27.0
 
 require (
 	github.com/hashicorp/consul/api v1.31.2
-	github.com/tenure-go/tenure v0.0.0-20270110000615-0c9365bfce6d
+	github.com/tenure-go/tenure v0.0.0-20270110022641-a618358ef55f
 )
 
 require (

@@ -7,7 +7,7 @@ go 1.27.0
 // first whose client can be told not to repeat requests (MaxUnaryRetries), and the oldest
 // server that the driver takes. Tests in test/etcdlines hold it to 3.5, 3.6 and 3.7.
 require (
-	github.com/tenure-go/tenure v0.0.0-20270110000615-0c9365bfce6d
+	github.com/tenure-go/tenure v0.0.0-20270110022641-a618358ef55f
 	go.etcd.io/etcd/api/v3 v3.5.13
 	go.etcd.io/etcd/client/v3 v3.5.13
 	go.uber.org/zap v1.17.0

@@ -3,7 +3,7 @@ module github.com/tenure-go/tenure/store/kubestore
 go 1.27.0
 
 require (
-	github.com/tenure-go/tenure v0.0.0-20270110000615-0c9365bfce6d
+	github.com/tenure-go/tenure v0.0.0-20270110022641-a618358ef55f
 	k8s.io/api v0.34.0
 	k8s.io/apimachinery v0.34.0
 	k8s.io/client-go v0.34.0

@@ -6,7 +6,7 @@ require (
 	github.com/jackc/pgpassfile v1.0.0
 	github.com/jackc/pgservicefile v0.0.0-20240606120523-5a60cdf6a761
 	github.com/jackc/pgx/v5 v5.7.6
-	github.com/tenure-go/tenure v0.0.0-20270110000615-0c9365bfce6d
+	github.com/tenure-go/tenure v0.0.0-20270110022641-a618358ef55f
 )
 
 require (

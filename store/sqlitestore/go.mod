@@ -6,7 +6,7 @@ go 1.27.0
 // attempt to open a file leaks memory, and a store repeats such attempts until one succeeds.
 require (
 	github.com/fsnotify/fsnotify v1.7.0
-	github.com/tenure-go/tenure v0.0.0-20270110000615-0c9365bfce6d
+	github.com/tenure-go/tenure v0.0.0-20270110022641-a618358ef55f
 	golang.org/x/sys v0.42.0
 	modernc.org/sqlite v1.48.2
 )

@@ -5,8 +5,8 @@ go 1.27.0
 require (
 	github.com/chromedp/cdproto v0.162.8
 	github.com/chromedp/chromedp v0.25.0
-	github.com/tenure-go/tenure v0.0.0-20270110000615-0c9365bfce6d
-	github.com/tenure-go/tenure/store/sqlitestore v0.0.0-20270110000615-0c9365bfce6d
+	github.com/tenure-go/tenure v0.0.0-20270110022641-a618358ef55f
+	github.com/tenure-go/tenure/store/sqlitestore v0.0.0-20270110022641-a618358ef55f
 )
 
 require (

@@ -3,8 +3,8 @@ module github.com/tenure-go/tenure/test/etcdlines
 go 1.27.0
 
 require (
-	github.com/tenure-go/tenure v0.0.0-20270110000615-0c9365bfce6d
-	github.com/tenure-go/tenure/store/etcdstore v0.0.0-20270110000615-0c9365bfce6d
+	github.com/tenure-go/tenure v0.0.0-20270110022641-a618358ef55f
+	github.com/tenure-go/tenure/store/etcdstore v0.0.0-20270110022641-a618358ef55f
 	go.etcd.io/etcd/api/v3 v3.7.3
 	go.etcd.io/etcd/client/pkg/v3 v3.7.3
 	go.etcd.io/etcd/client/v3 v3.7.3

@@ -6,16 +6,16 @@ require (
 	github.com/go-sql-driver/mysql v1.11.0
 	github.com/jackc/pgx/v5 v5.14.1
 	github.com/redis/go-redis/v9 v9.24.1
-	github.com/tenure-go/tenure v0.0.0-20270110000615-0c9365bfce6d
-	github.com/tenure-go/tenure/store/consulstore v0.0.0-20270110000615-0c9365bfce6d
-	github.com/tenure-go/tenure/store/etcdstore v0.0.0-20270110000615-0c9365bfce6d
-	github.com/tenure-go/tenure/store/kubestore v0.0.0-20270110000615-0c9365bfce6d
-	github.com/tenure-go/tenure/store/mysqlstore v0.0.0-20270110000615-0c9365bfce6d
-	github.com/tenure-go/tenure/store/natsstore v0.0.0-20270110000615-0c9365bfce6d
-	github.com/tenure-go/tenure/store/pgstore v0.0.0-20270110000615-0c9365bfce6d
-	github.com/tenure-go/tenure/store/redisstore v0.0.0-20270110000615-0c9365bfce6d
-	github.com/tenure-go/tenure/store/s3store v0.0.0-20270110000615-0c9365bfce6d
-	github.com/tenure-go/tenure/store/sqlitestore v0.0.0-20270110000615-0c9365bfce6d
+	github.com/tenure-go/tenure v0.0.0-20270110022641-a618358ef55f
+	github.com/tenure-go/tenure/store/consulstore v0.0.0-20270110022641-a618358ef55f
+	github.com/tenure-go/tenure/store/etcdstore v0.0.0-20270110022641-a618358ef55f
+	github.com/tenure-go/tenure/store/kubestore v0.0.0-20270110022641-a618358ef55f
+	github.com/tenure-go/tenure/store/mysqlstore v0.0.0-20270110022641-a618358ef55f
+	github.com/tenure-go/tenure/store/natsstore v0.0.0-20270110022641-a618358ef55f
+	github.com/tenure-go/tenure/store/pgstore v0.0.0-20270110022641-a618358ef55f
+	github.com/tenure-go/tenure/store/redisstore v0.0.0-20270110022641-a618358ef55f
+	github.com/tenure-go/tenure/store/s3store v0.0.0-20270110022641-a618358ef55f
+	github.com/tenure-go/tenure/store/sqlitestore v0.0.0-20270110022641-a618358ef55f
 	go.etcd.io/etcd/client/v3 v3.7.5
 	go.uber.org/zap v1.28.0
 	k8s.io/apimachinery v0.38.0
