@@ -2,7 +2,6 @@ package bench
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"slices"
 	"testing"
@@ -172,18 +171,15 @@ func (c *company) count(t *testing.T) (costs companyCosts) {
 	return costs
 }
 
-// checkAllWork asks each service to run a job.
+// checkAllWork asks each service to run a job. It asks one at a time, because all rows together would overload the machine.
 func (c *company) checkAllWork(t *testing.T) {
 	ctx, cancel := context.WithTimeout(t.Context(), patience)
 	defer cancel()
-	testenv.Check(t, each(len(c.services), func(i int) error {
+	for i := range c.services {
 		job := jobsOf(scopeOf(i), 1)[0]
 		if r, err := once.Request(ctx, c.operator, job, true); err != nil || r.State != once.Done {
-			return errors.Join(fmt.Errorf("a run of %s on request has the state %q", job, r.State), err)
+			t.Fatalf("a run of %s on request has the state %q, and the error %v", job, r.State, err)
 		}
-		return nil
-	}))
-	for i := range c.services {
-		c.checkOld(t, c.operator, jobsOf(scopeOf(i), 1)[0], c.began)
+		c.checkOld(t, c.operator, job, c.began)
 	}
 }
