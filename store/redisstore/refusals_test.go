@@ -110,7 +110,7 @@ func TestPauseAfterRefusedLogins(t *testing.T) {
 				var l loginLimiter
 				dial := l.limit(func(context.Context, string, string) (net.Conn, error) { return nil, io.EOF })
 				l.record(wrongPassword)
-				time.Sleep(c.refused)
+				time.Sleep(c.refused) // in a bubble
 				l.record(wrongPassword)
 				l.record(c.last)
 				start := time.Now()
@@ -122,7 +122,7 @@ func TestPauseAfterRefusedLogins(t *testing.T) {
 					_, err = conn.Write(nil)
 					wantError(t, err, wrongPassword, "WRONGPASS")
 					l.record(errors.Unwrap(err)) // must not extend the pause
-					time.Sleep(time.Millisecond)
+					time.Sleep(time.Millisecond) // in a bubble
 				}
 				if got := time.Since(start); got != c.want {
 					t.Errorf("dials paused for %v, want %v", got, c.want)
