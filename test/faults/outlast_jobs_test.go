@@ -48,19 +48,26 @@ func (o storeOutage) runOnce(t *testing.T, s *storeenv.Store, length, takes time
 	defer calls.Wait()
 	defer cancel()
 	url, away := o.prepare(t, s)
-	var runs atomic.Int64
+	var runs, running atomic.Int64
+	var heartbeats heartbeatLog
 	results, ready, finish := make([]error, 3), make(chan struct{}, 16), make(chan struct{})
 	work := func(ctx context.Context, _ once.Run) error {
 		runs.Add(1)
+		if running.Add(1) > 1 {
+			t.Error("two runs of the job overlap")
+		}
+		defer running.Add(-1)
 		ready <- struct{}{}
 		select {
 		case <-finish:
 			return nil
 		case <-ctx.Done():
+			t.Logf("the run is stopped: %v", context.Cause(ctx))
 			return context.Cause(ctx)
 		}
 	}
-	opts := once.Options{Waiting: func() { ready <- struct{}{} }, Member: tenure.Options{Logger: slog.New(slog.DiscardHandler)}}
+	member := tenure.Options{Logger: slog.New(slog.DiscardHandler), Trace: &tenure.Trace{Round: heartbeats.add}}
+	opts := once.Options{Waiting: func() { ready <- struct{}{} }, Member: member}
 	for i := range results {
 		calls.Go(func() { results[i] = doJob(ctx, url, work, opts) })
 	}
@@ -74,9 +81,11 @@ func (o storeOutage) runOnce(t *testing.T, s *storeenv.Store, length, takes time
 	began := time.Now()
 	defer time.AfterFunc(takes, func() { close(finish) }).Stop()
 	away(func() { time.Sleep(length - time.Since(began)) }) // the time is a part of the fault
+	back := time.Now()
 	calls.Wait()
 	if n := runs.Load(); n != 1 {
-		return fmt.Errorf("the job has begun %d times", n)
+		return fmt.Errorf("the job has begun %d times; the outage lasted %v, until %s\nheartbeats:\n%s",
+			n, back.Sub(began), back.Format(time.TimeOnly), heartbeats.since(back))
 	}
 	return errors.Join(results...)
 }

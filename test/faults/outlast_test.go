@@ -182,31 +182,43 @@ type outlaster struct {
 	st       store.Store
 	renewed  chan tenure.RoundInfo // the answered heartbeats for which the test waits
 	sessions atomic.Int64
+	heartbeatLog
+}
 
+// heartbeatLog shows whether a term was lost because the process ran late, or because the store was slow or failed.
+type heartbeatLog struct {
 	mu     sync.Mutex
 	rounds map[time.Time]tenure.RoundInfo // by their end
 }
 
+func (l *heartbeatLog) add(r tenure.RoundInfo) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if l.rounds == nil {
+		l.rounds = map[time.Time]tenure.RoundInfo{}
+	}
+	l.rounds[time.Now()] = r
+}
+
 // since describes the first heartbeats that have ended after a moment.
-func (m *outlaster) since(moment time.Time) (text string) {
-	m.mu.Lock()
-	defer m.mu.Unlock()
-	ends := slices.DeleteFunc(slices.SortedFunc(maps.Keys(m.rounds), time.Time.Compare), moment.After)
+func (l *heartbeatLog) since(moment time.Time) (text string) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	ends := slices.DeleteFunc(slices.SortedFunc(maps.Keys(l.rounds), time.Time.Compare), moment.After)
 	for _, end := range ends[:min(len(ends), 8)] {
-		r := m.rounds[end]
+		r := l.rounds[end]
 		text += fmt.Sprintf("%6.2f s after the outage: began %v late, took %v: %v\n", end.Sub(moment).Seconds(), r.Late, r.Took, r.Err)
 	}
 	return text
 }
 
 func joinOutlaster(ctx context.Context, url string, opts tenure.Options) (*outlaster, error) {
-	m := &outlaster{renewed: make(chan tenure.RoundInfo), rounds: map[time.Time]tenure.RoundInfo{}}
+	m := &outlaster{renewed: make(chan tenure.RoundInfo)}
 	opts.Trace = &tenure.Trace{
 		SessionStarted: func(tenure.SessionInfo) { m.sessions.Add(1) },
 		Round: func(r tenure.RoundInfo) {
-			m.mu.Lock()
-			defer m.mu.Unlock()
-			if m.rounds[time.Now()] = r; r.Err == nil {
+			m.add(r)
+			if r.Err == nil {
 				select {
 				case m.renewed <- r:
 				default:
