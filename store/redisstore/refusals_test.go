@@ -114,7 +114,7 @@ func TestPauseAfterRefusedLogins(t *testing.T) {
 				l.record(wrongPassword)
 				l.record(c.last)
 				start := time.Now()
-				for time.Since(start) < time.Minute {
+				for time.Since(start) < 2*maxRefusalPause {
 					conn, err := dial(t.Context(), "tcp", "")
 					if err != nil {
 						break
