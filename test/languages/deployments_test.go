@@ -120,7 +120,7 @@ func (w *world) freshRun() *run {
 
 // A deployment restarts the host that is running the job, and then the other one.
 func TestDeploymentsRepeatAndSkipNoTime(t *testing.T) {
-	round.Only(t, "days")
+	round.Only(t, "days/deployments")
 	t.Parallel()
 	deployments := round.Size(2, 4)
 	for _, f := range append(slices.Clone(graceful), control) {
