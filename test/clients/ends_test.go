@@ -103,6 +103,7 @@ var ends = []end{
 	{"job", "returns no promise and exits 3", "", "", "done", "node"},
 	{"job", "returns no promise and dies", "", "", "done", "node"},
 	{"job", "returns into TERM", "exits", "", "done", "threads"},
+	{"job", "hangs, and TERM interrupts the client", "exits", "", yielded, "gevent eventlet"},
 
 	{"waiter", "hangs", "goes on", "TERM to all", "pending", ""},
 	{"waiter", "hangs", "goes on", "TERM", "pending", "node"},

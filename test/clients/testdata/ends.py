@@ -23,7 +23,21 @@ import tenure
 OPTIONS = {"ttl": float(os.environ["TTL"])}
 if os.environ["RETRY"] and KIND == "job":
     OPTIONS["retry"] = os.environ["RETRY"]
-stop = threading.Event()
+
+
+class Stop(threading.Event):
+    """Can make TERM arrive in the client's own greenlet, which polls this event."""
+
+    signals = False
+
+    def is_set(self):
+        if self.signals:
+            self.signals = False
+            signal.raise_signal(signal.SIGTERM)
+        return super().is_set()
+
+
+stop = Stop()
 
 
 def say(word):
@@ -56,6 +70,9 @@ class Signals:
 
 def work(term):
     say("begun")
+    if FUNCTION.endswith("interrupts the client"):
+        stop.signals = True
+        time.sleep(600)
     if FUNCTION == "returns into TERM":
         _variable = Signals()
         return

@@ -11,6 +11,7 @@ from typing import TYPE_CHECKING, Any
 
 from . import _asyncio, _request, _threads
 from ._asyncio import AsyncTerm
+from ._ends import background_thread
 from ._link import Link, log
 from ._protocol import Leader
 from ._request import Options
@@ -139,7 +140,7 @@ class _InThread(_Run):
     def __init__(self, request: _request.Request, work: Callable[[Any], Any]) -> None:
         self._driver = _threads.Driver(Link(Term, request))
         super().__init__(self._driver.link, request.name, work)
-        self._thread = threading.Thread(target=self._campaign, name=request.name, daemon=True)
+        self._thread = background_thread(self._campaign, request.name)
         self._thread.start()
 
     def _campaign(self) -> None:

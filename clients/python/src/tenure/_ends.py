@@ -7,12 +7,13 @@ program, and only its main thread can set them. So it inspects stacks and traceb
 
 from __future__ import annotations
 
+import _thread
 import inspect
 import signal
 import sys
 import threading
 import traceback
-from collections.abc import Collection
+from collections.abc import Callable, Collection
 from types import FrameType
 
 STOPS = (signal.SIGTERM, signal.SIGINT)
@@ -39,6 +40,28 @@ def is_interruption(err: BaseException, outer: BaseException | None) -> bool:
             return True  # These libraries re-raise any greenlet's SystemExit in the main greenlet.
         cause = cause.__context__
     return False
+
+
+def background_thread(loop: Callable[[], None], name: str) -> threading.Thread:
+    """Return a daemon thread for loop that never swallows the program's exit.
+
+    Under gevent and eventlet, a signal handler runs in the current greenlet, and a Thread drops
+    what the handler raises. This one passes an exit on to the main greenlet, and calls loop again.
+    """
+
+    def throw(err: BaseException) -> None:
+        raise err
+
+    def run() -> None:
+        while True:
+            try:
+                return loop()
+            except (SystemExit, KeyboardInterrupt) as err:
+                if not is_interruption(err, None):
+                    raise
+                _thread.start_new_thread(throw, (err,))  # Unlike a Thread, it catches nothing.
+
+    return threading.Thread(target=run, name=name, daemon=True)
 
 
 def _package(frame: FrameType) -> str:

@@ -16,6 +16,7 @@ from datetime import timedelta
 from typing import TYPE_CHECKING
 
 from . import _request, _watchdog
+from ._ends import background_thread
 from ._link import Link, log
 from ._protocol import BaseTerm, Error, Outcome, V
 from ._request import OnceOptions, Options, ShardOptions
@@ -141,7 +142,7 @@ class Driver:
         self.link = link
         self._stop = stop
         self._changed = threading.Condition(link.lock)
-        self._thread = threading.Thread(target=self._pump, name="tenure", daemon=True)
+        self._thread = background_thread(self._pump, "tenure")
 
     def _pump(self) -> None:
         link = self.link

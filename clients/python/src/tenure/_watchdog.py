@@ -27,6 +27,7 @@ from types import FrameType
 from typing import Any
 
 from . import _timers
+from ._ends import background_thread
 from ._protocol import BaseTerm, uptime
 
 _STEP = 0.05  # Seconds between polls for a blocked job, and between the kernel timers.
@@ -110,7 +111,7 @@ class _Watchdog:
             self.update()
             self._changed.set()
             if not (self._thread and self._thread.is_alive()):
-                self._thread = threading.Thread(target=self._run, name="tenure-exit", daemon=True)
+                self._thread = background_thread(self._run, "tenure-exit")
                 with contextlib.suppress(RuntimeError):  # Python is exiting. The timers remain.
                     self._thread.start()
 
