@@ -45,6 +45,47 @@ class GreenTest(unittest.TestCase):
             """
         self.check(program, "done\n")
 
+    def test_exit_from_a_signal_handler_in_any_greenlet_of_the_client(self) -> None:
+        program = """
+            import signal, sys
+            def interrupt(frame, event, _):
+                caller = frame.f_back.f_globals["__name__"] if frame.f_back else ""
+                if event == "call" and caller in ("tenure._threads", "tenure._watchdog"):
+                    if threading.current_thread().name == name:
+                        sys.setprofile(None)
+                        signal.raise_signal(signal.SIGTERM)
+            signal.signal(signal.SIGTERM, lambda *_: sys.exit(0))
+            for name in "tenure", "tenure-exit", "job":
+                election = tenure.Election("job", lambda term: term.ended.wait(), ttl=600)
+                try:
+                    sys.setprofile(interrupt)
+                    election.start()
+                    time.sleep(20)
+                except SystemExit:
+                    print(name)
+                election.stop()
+            """
+        self.check(program, "tenure\ntenure-exit\njob\n")
+
+    def test_exit_from_a_greenlet_of_the_work_arrives_once(self) -> None:
+        program = """
+            import sys
+            def work(term):
+                if "gevent" in sys.modules:
+                    sys.modules["gevent"].spawn(sys.exit).get()
+                else:
+                    sys.modules["eventlet"].spawn(sys.exit).wait()
+            election = tenure.Election("job", work, ttl=600)
+            try:
+                election.start()
+                time.sleep(60)
+            finally:
+                election.stop()
+                time.sleep(0.1)
+                print("cleaned up")
+            """
+        self.check(program, "cleaned up\n")
+
     def test_a_fork_ends_the_work_and_the_wait_of_inherited_greenlets(self) -> None:
         program = """
             events = []

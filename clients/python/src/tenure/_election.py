@@ -11,7 +11,7 @@ from typing import TYPE_CHECKING, Any
 
 from . import _asyncio, _request, _threads
 from ._asyncio import AsyncTerm
-from ._ends import background_thread
+from ._ends import forward_exit
 from ._link import Link, log
 from ._protocol import Leader
 from ._request import Options
@@ -140,12 +140,19 @@ class _InThread(_Run):
     def __init__(self, request: _request.Request, work: Callable[[Any], Any]) -> None:
         self._driver = _threads.Driver(Link(Term, request))
         super().__init__(self._driver.link, request.name, work)
-        self._thread = background_thread(self._campaign, request.name)
+        self._thread = threading.Thread(target=self._campaign, name=request.name, daemon=True)
         self._thread.start()
+
+    def _next(self) -> Term | None:
+        try:
+            return self._driver.next()
+        except (SystemExit, KeyboardInterrupt) as err:
+            forward_exit(err)
+            return None
 
     def _campaign(self) -> None:
         try:
-            while term := self._driver.next():
+            while term := self._next():
                 self.term = term
                 try:
                     with self.link.watch(term, self._work):

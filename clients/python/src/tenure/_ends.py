@@ -42,24 +42,28 @@ def is_interruption(err: BaseException, outer: BaseException | None) -> bool:
     return False
 
 
-def background_thread(loop: Callable[[], None], name: str) -> threading.Thread:
-    """Return a daemon thread for loop that never swallows the program's exit.
+def forward_exit(err: BaseException) -> None:
+    """Raise err in the main greenlet. A signal handler has raised it in a thread of the client.
 
-    Under gevent and eventlet, a signal handler runs in the current greenlet, and a Thread drops
-    what the handler raises. This one passes an exit on to the main greenlet, and calls loop again.
+    Under gevent and eventlet, a handler runs in the current greenlet, and a Thread drops its exit.
+    Do not pass what the user's work raises: the main greenlet may have received that already.
     """
 
-    def throw(err: BaseException) -> None:
+    def throw() -> None:
         raise err
+
+    _thread.start_new_thread(throw, ())  # Unlike a Thread, it catches nothing.
+
+
+def background_thread(loop: Callable[[], None], name: str) -> threading.Thread:
+    """Return a daemon thread that runs loop. After an exit, it forwards that, and starts again."""
 
     def run() -> None:
         while True:
             try:
                 return loop()
             except (SystemExit, KeyboardInterrupt) as err:
-                if not is_interruption(err, None):
-                    raise
-                _thread.start_new_thread(throw, (err,))  # Unlike a Thread, it catches nothing.
+                forward_exit(err)
 
     return threading.Thread(target=run, name=name, daemon=True)
 
