@@ -44,7 +44,7 @@ ordinary: build supercronic etcd kube consul #: restarts, deployments and reboot
 # Each system is built once, into HOSTS_CACHE. AT_ONCE tests run at a time; with many more, two cores starve the hosts.
 HOSTS   ?= .
 COMMAND ?=
-AT_ONCE ?= 14
+AT_ONCE ?= 10
 export HOSTS_CACHE ?= $(or $(TMPDIR),/tmp)/tenure-hosts
 
 .PHONY: hosts

@@ -49,12 +49,12 @@ func TestOnlyAShutdownCutsAJobShort(t *testing.T) {
 	})
 }
 
-// The long job runs until the test releases it. The daily job falls due 20 s after the file is written.
+// The long job runs until the test releases it. The daily job falls due 60 s after the file is written, so a busy host can start first.
 const heldJobs = `cat >your-crontab <<END
 # tenure: long
 @every 2s [ ! -e finished ] || exec touch idle; echo >>began; until [ -e released ]; do sleep 1; done; echo >>finished
 # tenure: daily
-$(date -d '+20 seconds' '+%-S %-M %-H * * * *') echo >>daily
+$(date -d '+60 seconds' '+%-S %-M %-H * * * *') echo >>daily
 END`
 
 func TestARestartWaitsForAJobAndDelaysNothingElse(t *testing.T) {
