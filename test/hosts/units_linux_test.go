@@ -169,8 +169,7 @@ func aUnitWithParts(_ *testing.T, g *guest) {
 	g.step("a new part is stopped on a standby", func() {
 		g.write("/etc/systemd/system/late.service", "[Unit]\nPartOf=app.service\n[Service]\nExecStart=sleep infinity")
 		g.run("systemctl start late; systemctl is-active late")
-		g.await("! systemctl is-active late")
-		g.run("systemctl start late; ! systemctl is-active late")
+		g.await("systemctl start late; ! systemctl is-active late") // a sweep that is under way may stop it, and leave the gate to the next
 	})
 	g.step("a reboot of the leader stops its socket", func() {
 		g.transfer(g.id)
