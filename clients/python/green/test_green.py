@@ -60,7 +60,7 @@ class GreenTest(unittest.TestCase):
                 try:
                     sys.setprofile(interrupt)
                     election.start()
-                    time.sleep(20)
+                    time.sleep(60)
                 except SystemExit:
                     print(name)
                 election.stop()
