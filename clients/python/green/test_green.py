@@ -67,6 +67,63 @@ class GreenTest(unittest.TestCase):
             """
         self.check(program, "tenure\ntenure-exit\njob\n")
 
+    def test_exit_that_interrupts_a_request_or_its_answer_loses_no_run(self) -> None:
+        program = """
+            import signal, sys
+            def interrupt(frame, event, function):
+                global left
+                if event == "c_return" and function.__name__ == call:
+                    if (left := left - 1) == 0:
+                        sys.setprofile(None)
+                        signal.raise_signal(signal.SIGTERM)
+            def job():
+                print(tenure.once(f"{call}-{nth}", "@yearly", runs.append, ttl=600).state)
+            signal.signal(signal.SIGTERM, lambda *_: sys.exit(0))
+            for call, nth in ("recv", 1), ("send", 2):  # The hello, and the ask that begins a run.
+                thread, left, runs = threading.Thread(target=job), nth, []
+                try:
+                    sys.setprofile(interrupt)
+                    thread.start()
+                    time.sleep(60)
+                except SystemExit:
+                    pass
+                thread.join()
+                job()
+                print(len(runs))
+            """
+        self.check(program, "pending\ndone\n1\n" * 2)
+
+    def test_exit_that_loses_the_stop_of_a_shard_ends_its_term(self) -> None:
+        program = """
+            import signal, subprocess, sys
+            def interrupt(frame, event, _):
+                if frame.f_code.co_name == "feed" and b'"stop"' in frame.f_locals["data"]:
+                    sys.setprofile(None)
+                    signal.raise_signal(signal.SIGTERM)
+            def work(term):
+                terms.setdefault(term.index, term)
+                term.ended.wait()
+            signal.signal(signal.SIGTERM, lambda *_: sys.exit(0))
+            terms, stop = {}, threading.Event()
+            options = {"ttl": 600, "stop": stop}
+            thread = threading.Thread(target=tenure.shards, args=("g", 2, work), kwargs=options)
+            thread.start()
+            while len(terms) < 2:
+                time.sleep(0.01)
+            command = [os.environ["TENURE_BIN"], "depose", "g/0", "--yes"]
+            depose = subprocess.Popen(command, stdout=subprocess.DEVNULL)
+            try:
+                sys.setprofile(interrupt)
+                time.sleep(60)
+            except SystemExit:
+                print(terms[0].held())
+            stop.set()
+            thread.join()
+            depose.kill()
+            depose.wait()
+            """
+        self.check(program, "False\n")
+
     def test_exit_from_a_greenlet_of_the_work_arrives_once(self) -> None:
         program = """
             import sys
