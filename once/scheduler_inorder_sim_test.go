@@ -138,14 +138,12 @@ func (y *ledgerYear) disturb() {
 	case 1:
 		noError(y.t, h.Set(y.tasks(h, release)))
 	case 2:
-		h.st.Inject(partition)
-		h.kill()
-		h.stop()
+		h.crash()
 		y.start(i, release)
 	case 3:
 		time.AfterFunc(15*time.Second, h.st.Inject(partition))
 	case 4:
-		h.st.Inject(faultstore.Fault{Kind: faultstore.LoseReply, Ops: faultstore.OpCommit, Count: 2})
+		h.loseReplies()
 	case 5:
 		name := y.job().Name
 		noError(y.t, tenure.NewView(y.st, name).Pause(y.t.Context(), tenure.Reason{}))

@@ -68,6 +68,20 @@ type deployedHost struct {
 	lostReplies []func() // each removes a fault
 }
 
+func (h *deployedHost) loseReplies() {
+	h.lostReplies = append(h.lostReplies, h.st.Inject(faultstore.Fault{Kind: faultstore.LoseReply, Ops: faultstore.OpCommit, Count: 2}))
+}
+
+// crash ends the host like a power failure: it writes nothing more.
+func (h *deployedHost) crash() {
+	for _, heal := range h.lostReplies { // such a fault would let a commit pass the partition
+		heal()
+	}
+	h.st.Inject(partition)
+	h.kill()
+	h.stop()
+}
+
 // TestRandomRolloutsRunEachTimeOnce rolls releases out and back, kills and cuts off replicas, and pauses the job under any of its names.
 func TestRandomRolloutsRunEachTimeOnce(t *testing.T) {
 	round.Also(t, "simulations")
@@ -134,19 +148,14 @@ func (d *deployment) disturb(minute time.Time) {
 	case 2, 3:
 		noError(d.t, h.Set(d.tasks(h, release)))
 	case 4:
-		for _, heal := range h.lostReplies { // such a fault would let a commit pass the partition
-			heal()
-		}
-		h.st.Inject(partition)
-		h.kill()
-		h.stop()
+		h.crash()
 		d.excuse(minute, 1) // it may have recorded a run that it never started
 		d.start(i, release)
 	case 5: // its lease ends, so its job may retire, and it returns while the next time is still due
 		time.AfterFunc(70*time.Second, h.st.Inject(partition))
 		d.excuse(minute, 3)
 	case 6:
-		h.lostReplies = append(h.lostReplies, h.st.Inject(faultstore.Fault{Kind: faultstore.LoseReply, Ops: faultstore.OpCommit, Count: 2}))
+		h.loseReplies()
 	case 7:
 		d.pause(minute)
 	}
