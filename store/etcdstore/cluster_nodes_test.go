@@ -84,7 +84,7 @@ func (tr *nodeTrial) node(number int64, endpoint string, opts cluster.Options) *
 func (tr *nodeTrial) start(nodes ...*countingNode) {
 	tr.t.Helper()
 	for _, k := range nodes {
-		tr.ok(k.Start(tr.t.Context()))
+		tr.ok(persist(tr.t.Context(), func() error { return k.Start(tr.t.Context()) }))
 	}
 }
 
@@ -276,7 +276,7 @@ func TestAClusterOfThreeAndAFourth(t *testing.T) {
 	}
 
 	// A fourth node joins, and follows.
-	tr.ok(four.Start(ctx))
+	tr.start(four)
 	left = append(left, four)
 	if tr.leader(left...) == four {
 		testenv.SkipPart(t, "the fourth node follows", "the machine is so busy that the others have lost a session")
@@ -288,7 +288,7 @@ func TestAClusterOfThreeAndAFourth(t *testing.T) {
 	if n := leader.leading.Load() + leader.following.Load(); n != calls {
 		t.Errorf("%d calls of routines after Stop", n-calls)
 	}
-	tr.ok(leader.Start(ctx))
+	tr.start(leader)
 	tr.listed(append(left, leader)...)
 	tr.leader(append(left, leader)...)
 }

@@ -63,15 +63,6 @@ func TestALeaderThatIsCutOffHoldsNothingWhenTheNextLeads(t *testing.T) {
 	}
 }
 
-// persist repeats fn while a busy cluster does not answer.
-func persist(ctx context.Context, fn func() error) error {
-	for {
-		if err := fn(); !errors.Is(err, store.ErrUnavailable) || ctx.Err() != nil {
-			return err
-		}
-	}
-}
-
 // member joins over its own connection to one endpoint.
 func member(ctx context.Context, id, endpoint string, wrap func(store.Store) store.Store) (m *tenure.Member, end func() error, err error) {
 	var st *Store

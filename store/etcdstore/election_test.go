@@ -81,10 +81,9 @@ func handlesOn(t *testing.T, conf Config) func() store.Store {
 // join adds a member that leads whenever it can.
 func (p *poll) join(ctx context.Context, id string) {
 	p.t.Helper()
-	n, err := p.Join(ctx, tenure.Options{ID: id, TTL: p.ttl})
-	if err != nil {
-		p.t.Fatal(err)
-	}
+	n := joinPatiently(p.t, func() (*tenuretest.Node, error) {
+		return p.Join(ctx, tenure.Options{ID: id, TTL: p.ttl})
+	})
 	p.nodes = append(p.nodes, n)
 	p.leads++
 	go func() {

@@ -3,12 +3,14 @@ package etcdstore
 import (
 	"context"
 	"crypto/rand"
+	"errors"
 	"testing"
 	"time"
 
 	clientv3 "go.etcd.io/etcd/client/v3"
 	"go.uber.org/zap"
 
+	"github.com/tenure-go/tenure/internal/testenv"
 	"github.com/tenure-go/tenure/internal/testenv/etcdtest"
 	"github.com/tenure-go/tenure/store"
 )
@@ -58,6 +60,25 @@ func openOnceLed(ctx context.Context, conf Config) (s *Store, err error) {
 		return err
 	}, nil)
 	return s, err
+}
+
+// persist repeats fn while a busy cluster does not answer. A member with a short TTL gives the requests of Join only a second or two.
+func persist(ctx context.Context, fn func() error) error {
+	for end := time.Now().Add(patience); ; {
+		if err := fn(); !errors.Is(err, store.ErrUnavailable) || ctx.Err() != nil || time.Now().After(end) {
+			return err
+		}
+	}
+}
+
+// joinPatiently calls join, which is [tenure.Join] or that of an arena, until the cluster answers.
+func joinPatiently[M any](t *testing.T, join func() (M, error)) (m M) {
+	t.Helper()
+	testenv.Check(t, persist(t.Context(), func() (err error) {
+		m, err = join()
+		return err
+	}))
+	return m
 }
 
 // newClient returns a client as a user would make it.

@@ -99,18 +99,17 @@ func (p *party) join(conf Config) *Store {
 	p.t.Helper()
 	p.size++
 	st := opened(p.t, conf)
-	m, err := tenure.Join(p.t.Context(), st, tenure.Options{ID: fmt.Sprint("m", p.size), TTL: 3 * time.Second, Trace: &tenure.Trace{
-		Trouble: func(_, _ string, err error) {
-			if errors.Is(err, tenure.ErrWentBack) {
-				p.mu.Lock()
-				defer p.mu.Unlock()
-				p.lost = true
-			}
-		},
-	}})
-	if err != nil {
-		p.t.Fatal(err)
-	}
+	m := joinPatiently(p.t, func() (*tenure.Member, error) {
+		return tenure.Join(p.t.Context(), st, tenure.Options{ID: fmt.Sprint("m", p.size), TTL: 3 * time.Second, Trace: &tenure.Trace{
+			Trouble: func(_, _ string, err error) {
+				if errors.Is(err, tenure.ErrWentBack) {
+					p.mu.Lock()
+					defer p.mu.Unlock()
+					p.lost = true
+				}
+			},
+		}})
+	})
 	ctx, stop := context.WithCancel(context.Background())
 	done := make(chan struct{})
 	go func() {

@@ -94,10 +94,9 @@ type outage struct {
 // join adds a member that always wants to lead the elections.
 func (o *outage) join(id string, elections ...string) {
 	o.t.Helper()
-	n, err := o.Join(o.t.Context(), tenure.Options{ID: id, TTL: electionTTL})
-	if err != nil {
-		o.t.Fatal(err)
-	}
+	n := joinPatiently(o.t, func() (*tenuretest.Node, error) {
+		return o.Join(o.t.Context(), tenure.Options{ID: id, TTL: electionTTL})
+	})
 	for _, election := range elections {
 		if o.worked[election] == nil {
 			o.worked[election] = &atomic.Int64{}

@@ -27,17 +27,16 @@ func TestAFullDatabase(t *testing.T) {
 	st := opened(t, conf)
 	troubles := make(chan error, 1000)
 	join := func(id string) *tenure.Member {
-		m, err := tenure.Join(t.Context(), st, tenure.Options{ID: id, TTL: electionTTL, Trace: &tenure.Trace{
-			Trouble: func(_, _ string, err error) {
-				select {
-				case troubles <- err:
-				default: // there are enough errors
-				}
-			},
-		}})
-		if err != nil {
-			t.Fatal(err)
-		}
+		m := joinPatiently(t, func() (*tenure.Member, error) {
+			return tenure.Join(t.Context(), st, tenure.Options{ID: id, TTL: electionTTL, Trace: &tenure.Trace{
+				Trouble: func(_, _ string, err error) {
+					select {
+					case troubles <- err:
+					default: // there are enough errors
+					}
+				},
+			}})
+		})
 		t.Cleanup(func() { _ = m.Close() })
 		return m
 	}

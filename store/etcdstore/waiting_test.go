@@ -155,10 +155,9 @@ func TestWaitingEndsWhenItsClientIsClosed(t *testing.T) {
 	if _, err := leader.Campaign(t.Context(), election, tenure.CampaignOptions{}); err != nil {
 		t.Fatal(err)
 	}
-	waiting, err := tenure.Join(t.Context(), st, tenure.Options{ID: "b", TTL: electionTTL})
-	if err != nil {
-		t.Fatal(err)
-	}
+	waiting := joinPatiently(t, func() (*tenure.Member, error) {
+		return tenure.Join(t.Context(), st, tenure.Options{ID: "b", TTL: electionTTL})
+	})
 	defer func() { _ = waiting.Close() }()
 	ended := make(chan error, 2)
 	go func() {
