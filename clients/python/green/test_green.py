@@ -77,9 +77,12 @@ class GreenTest(unittest.TestCase):
                         sys.setprofile(None)
                         signal.raise_signal(signal.SIGTERM)
             def job():
-                print(tenure.once(f"{call}-{nth}", "@yearly", runs.append, ttl=600).state)
+                store = f"{os.environ['TENURE_STORE']}-{call}{nth}"  # So a new agent starts.
+                print(tenure.once("job", "@yearly", runs.append, ttl=600, store=store).state)
             signal.signal(signal.SIGTERM, lambda *_: sys.exit(0))
-            for call, nth in ("recv", 1), ("send", 2):  # The hello, and the ask that begins a run.
+            tenure._agent.HELLO_WAIT = 600
+            # The agent's start, its hello, the hello of the call, and the ask that begins the run.
+            for call, nth in ("socketpair", 1), ("recv", 1), ("recv", 3), ("send", 3):
                 thread, left, runs = threading.Thread(target=job), nth, []
                 try:
                     sys.setprofile(interrupt)
@@ -91,7 +94,7 @@ class GreenTest(unittest.TestCase):
                 job()
                 print(len(runs))
             """
-        self.check(program, "pending\ndone\n1\n" * 2)
+        self.check(program, "pending\ndone\n1\n" * 4)
 
     def test_exit_that_loses_the_stop_of_a_shard_ends_its_term(self) -> None:
         program = """
