@@ -87,6 +87,25 @@ func (c cell) weigh(prices []price) (harms []measured.Harm) {
 	return harms
 }
 
+// forgetSlowCells empties the cells with a fault, so that both sides are measured again: load can delay a start by many seconds.
+// It returns false if a fault is more than a delay, because load excuses no lost or double run.
+func forgetSlowCells(prices []price, rows [][]cell) bool {
+	for _, row := range rows {
+		for k, c := range row {
+			for _, w := range allWork {
+				if !c.tenure[w].worseThan(c.rival[w]) || slices.ContainsFunc(prices, func(p price) bool { return p.covers(c, w) }) {
+					continue
+				}
+				if c.tenure[w].harm != late {
+					return false
+				}
+				row[k].tenure, row[k].rival = nil, nil
+			}
+		}
+	}
+	return true
+}
+
 func (all outcomes) harms() (harms []measured.Harm) {
 	for _, w := range allWork {
 		if !all[w].harmless() {
@@ -128,6 +147,17 @@ func TestAPriceExcusesOnlyItsOwnHarm(t *testing.T) {
 	} {
 		if v := judge(prices, [][]cell{{c.cell}}); len(v.Faults) != c.faults {
 			t.Errorf("%s: got the faults %q, want %d", name, v.Faults, c.faults)
+		}
+	}
+}
+
+func TestOnlyADelayIsMeasuredAgain(t *testing.T) {
+	unharmed := only(dailyJob, outcome{harm: late})
+	for _, h := range []harm{late, interrupted, never, twice} {
+		row := []cell{{tenure: unharmed, rival: unharmed}, {tenure: only(dailyJob, outcome{h, time.Minute}), rival: unharmed}}
+		again := forgetSlowCells(nil, [][]cell{row})
+		if want := h == late; again != want || row[0].tenure == nil || (row[1].tenure == nil) != want || (row[1].rival == nil) != want {
+			t.Errorf("harm %v: got %v and the row %v, want %v", h, again, row, want)
 		}
 	}
 }
