@@ -20,7 +20,7 @@ import (
 )
 
 const (
-	// leadTimeout is how long a socket's client may take to send its first line.
+	// leadTimeout is how long a client of --socket may take to send its first line.
 	leadTimeout = 10 * time.Second
 	// maxUnread is how many outgoing lines may be queued for a client. The limit is raised for clients with shards.
 	maxUnread = 1024
@@ -100,7 +100,7 @@ func (a *agent) serve(serving context.Context, conn io.ReadWriteCloser, refusal 
 // serveRequest waits for the first line, and then serves its request. It never returns nil.
 func (c *client) serveRequest(ctx context.Context) error {
 	var late <-chan time.Time
-	if !c.stdio { // no timeout with --stdio, where an idle client blocks nobody else
+	if !c.isChild { // a program that has its own agent blocks nobody else, and its event loop may stall before it has written
 		late = time.After(leadTimeout)
 	}
 	select {

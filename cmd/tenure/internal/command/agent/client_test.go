@@ -39,6 +39,19 @@ func TestABadClientGetsAnErrorAndDisturbsNoOther(t *testing.T) {
 	}
 }
 
+// Node connects at once, but writes only when its event loop runs again.
+func TestOwnAgentWaitsForTheRequestOfABlockedProgram(t *testing.T) {
+	inWorld(t, func(w *world) {
+		a := w.unopened(defaultMaxClients)
+		a.isChild = true
+		close(a.opened)
+		p := a.connect()
+		time.Sleep(10 * leadTimeout) // virtual
+		p.say(`{"op":"lead","v":1,"election":"e"}`)
+		p.expect("joined")
+	})
+}
+
 func TestASecondLeadIsRefused(t *testing.T) {
 	inWorld(t, func(w *world) {
 		p := w.agent().leader("p")
