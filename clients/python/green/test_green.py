@@ -72,7 +72,8 @@ class GreenTest(unittest.TestCase):
             import signal, sys
             def interrupt(frame, event, function):
                 global left
-                if event == "c_return" and function.__name__ == call:
+                name = function.__name__ if event == "c_return" else frame.f_code.co_name
+                if name == call and event in ("call", "c_return"):
                     if (left := left - 1) == 0:
                         sys.setprofile(None)
                         signal.raise_signal(signal.SIGTERM)
@@ -82,7 +83,7 @@ class GreenTest(unittest.TestCase):
             signal.signal(signal.SIGTERM, lambda *_: sys.exit(0))
             tenure._agent.HELLO_WAIT = 600
             # The agent's start, its hello, the hello of the call, and the ask that begins the run.
-            for call, nth in ("socketpair", 1), ("recv", 1), ("recv", 3), ("send", 3):
+            for call, nth in ("socketpair", 1), ("_handle", 1), ("_handle", 3), ("send", 3):
                 thread, left, runs = threading.Thread(target=job), nth, []
                 try:
                     sys.setprofile(interrupt)
@@ -91,16 +92,15 @@ class GreenTest(unittest.TestCase):
                 except SystemExit:
                     pass
                 thread.join()
-                job()
                 print(len(runs))
             """
-        self.check(program, "pending\ndone\n1\n" * 4)
+        self.check(program, "done\n1\n" * 4)
 
-    def test_exit_that_loses_the_stop_of_a_shard_ends_its_term(self) -> None:
+    def test_exit_that_interrupts_the_stop_of_a_shard_does_not_lose_it(self) -> None:
         program = """
             import signal, subprocess, sys
             def interrupt(frame, event, _):
-                if frame.f_code.co_name == "feed" and b'"stop"' in frame.f_locals["data"]:
+                if frame.f_code.co_name == "_handle" and frame.f_locals["line"]["ev"] == "stop":
                     sys.setprofile(None)
                     signal.raise_signal(signal.SIGTERM)
             def work(term):
@@ -119,13 +119,13 @@ class GreenTest(unittest.TestCase):
                 sys.setprofile(interrupt)
                 time.sleep(60)
             except SystemExit:
-                print(terms[0].held())
+                print(terms[0].ended.wait(60), terms[1].held())
             stop.set()
             thread.join()
             depose.kill()
             depose.wait()
             """
-        self.check(program, "False\n")
+        self.check(program, "True True\n")
 
     def test_exit_from_a_greenlet_of_the_work_arrives_once(self) -> None:
         program = """

@@ -149,11 +149,6 @@ class Driver:
         while not link.closed and not link.forked:  # Unlike a thread, a greenlet survives a fork.
             try:
                 self._step()
-            except (SystemExit, KeyboardInterrupt):
-                if not link.forked:
-                    with self._changed:
-                        link.interrupted()
-                raise
             except Exception as err:
                 if not link.forked:
                     with self._changed:
