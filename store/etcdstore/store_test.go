@@ -179,10 +179,10 @@ func TestIdleWatchesShowSignsOfLife(t *testing.T) {
 	t.Parallel()
 	opts := etcdtest.Options{}
 	s := opened(t, configOf(t, etcdtest.New(t, opts), opts)) // no other client writes there
-	s.quiet = 200 * time.Millisecond
+	s.quiet = time.Second
 	rev := put(t, s, "a", "1", store.NoLease)
 	w := watch(t, s, "", rev)
-	for range 5 {
+	for range 3 { // longer than a silent watch would last
 		select {
 		case ch := <-w.changes:
 			if len(ch.Events) != 0 || ch.Revision != rev {
