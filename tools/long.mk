@@ -36,7 +36,7 @@ MANUAL ?= docs/benchmarks.md
 
 .PHONY: ordinary
 ordinary: build supercronic etcd kube consul #: restarts, deployments and reboots, beside the tools that Tenure replaces; writes their tables; needs root
-	$(gotest) -count=1 -v -timeout 30m -run '^TestOrdinaryDays$$' ./test/ordinary -tenure $(CURDIR)/tenure -page '$(abspath $(PAGE))'
+	$(gotest) -count=1 -v -timeout 1h -run '^TestOrdinaryDays$$' ./test/ordinary -tenure $(CURDIR)/tenure -page '$(abspath $(PAGE))'
 	cd test/interop && GOWORK=off $(gotest) -count=1 -v -timeout 30m -run '^TestOrdinaryDays$$' . -tenure $(CURDIR)/tenure -page '$(abspath $(PAGE))'
 
 # Some of the tests: make hosts HOSTS=TheWorkRunsOnOneHost/unit

@@ -73,7 +73,8 @@ func completeRows(rows [][]cell) [][]cell {
 	})
 }
 
-// observe fills the empty cells of the tables. It runs all their days side by side.
+// observe fills the empty cells of the tables. It runs the days of one subject side by side, and the subjects one after another.
+// Starting all fleets takes minutes of processor time, which would delay the events of the first ones by up to a minute.
 func observe(t *testing.T, r *release, rows, withRetries [][]cell) {
 	var running sync.WaitGroup
 	starting := make(chan struct{}, startsAtOnce)
@@ -107,18 +108,18 @@ func observe(t *testing.T, r *release, rows, withRetries [][]cell) {
 		})
 	}
 
-	for k, s := range slices.Backward(subjects) { // Celery begins, because it has to wait for a full minute
-		for i, e := range events {
-			launch(e, s, s.name, &rows[i][k].tenure)
-			launch(e, s, s.rivalName, &rows[i][k].rival)
-		}
-	}
 	for i, e := range events {
 		if e.endsRuns {
 			launch(e, repeating, repeating.name, &withRetries[i][0].tenure)
 		}
 	}
-	running.Wait()
+	for k, s := range subjects {
+		for i, e := range events {
+			launch(e, s, s.name, &rows[i][k].tenure)
+			launch(e, s, s.rivalName, &rows[i][k].rival)
+		}
+		running.Wait()
+	}
 	for i := range events {
 		withRetries[i][0].rival = rows[i][0].rival
 	}
