@@ -20,10 +20,22 @@ func (s *site) noteAlerts() {
 			continue
 		}
 		s.ended[alert] = now
-		if s.repaired.IsZero() && slices.Contains(s.raises, alert) {
+		if !s.repaired.IsZero() || !slices.Contains(s.raises, alert) {
+			continue
+		}
+		if s.storeWasSlow() {
+			s.t.Logf("REPEATED: %s has ended because the shared store was too slow to read; waiting for it to fire again", alert)
+			delete(s.fired, alert)
+		} else {
 			s.t.Errorf("%s has ended before the repair", alert)
 		}
 	}
+}
+
+// storeWasSlow reports whether a scrape has just failed to read a server that no scenario harms. Most alerts then resolve, as
+// docs/states.md says.
+func (s *site) storeWasSlow() bool {
+	return !s.ownServer && len(s.prometheus.query(`min_over_time(tenure_store_readable[1m]) == 0`, "instance")) > 0
 }
 
 func (s *site) isAwaited(alert string) bool { return s.fired[alert].IsZero() }
@@ -34,6 +46,9 @@ func (s *site) awaitAlerts() {
 		s.t.Fatalf("not all of %v have fired within %v; the status is:\n%s", s.raises, limitToFire, s.tenure("status"))
 	}
 	s.pass(timeToRepair)
+	if slices.ContainsFunc(s.raises, s.isAwaited) { // see storeWasSlow
+		s.awaitAlerts()
+	}
 	s.repaired = time.Now()
 }
 
