@@ -35,10 +35,11 @@ type replica struct {
 // All programs meet the same events. After each, no replica may have ended unasked, and one must do new work.
 func TestRecipesOutlastRestartsOfTheDatabase(t *testing.T) {
 	round.Also(t, "days")
-	t.Parallel()
 	programs := readmePrograms(t)
-	if round.On() {
+	if round.On() { // so many programs need the whole machine
 		programs = slices.Concat(programs, otherPrograms(), projectPrograms(t))
+	} else {
+		t.Parallel()
 	}
 	db := pgtest.New(t, "-c", "max_connections=400")
 	// The guide says that a restart in the middle of a transaction ends Lead. This lock puts the shutdown between two.
