@@ -45,6 +45,23 @@ class GreenTest(unittest.TestCase):
             """
         self.check(program, "done\n")
 
+    def test_calls_share_an_agent_that_is_still_starting(self) -> None:
+        program = """
+            subprocess, agents = tenure._agent.subprocess, []
+            def start(*args, start=subprocess.Popen, **options):
+                time.sleep(0.1)  # The library's own Popen switches greenlets only now and then.
+                agents.append(start(*args, **options))
+                return agents[-1]
+            subprocess.Popen = start
+            threads = [threading.Thread(target=tenure.leader, args=(name,)) for name in "abc"]
+            for thread in threads:
+                thread.start()
+            for thread in threads:
+                thread.join()
+            print(len(agents))
+            """
+        self.check(program, "1\n")
+
     def test_exit_from_a_signal_handler_in_any_greenlet_of_the_client(self) -> None:
         program = """
             import signal, sys
