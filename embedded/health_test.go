@@ -106,6 +106,7 @@ func TestAServerTellsOfAnExpiredCertificate(t *testing.T) {
 	install(certs.Server, certs.ServerKey)
 	log := logOf(t, &conf)
 	s := start(t, conf)
+	lead(t, s) // until it serves a client, etcd may be reading the certificate and the key, and stops if they don't match
 	before := s.Health(t.Context())
 
 	install(certs.Expired, certs.ExpiredKey)
